@@ -14,6 +14,8 @@ use crate::hostlist;
 const NODE_KEYS_BYTES_MAX: usize = 4_096;
 /// Dynamic nodes that one line creates: one entry of the log writes a row for each.
 const NODES_OF_LINE_MAX: usize = 4_096;
+/// Apply refuses these keys for a dynamic node, so allowing one needs a feature level.
+const ONLY_IN_FILES: [&str; 2] = ["CpuSpecList", "Parameters"];
 
 /// One line, by keys in the spelling of slurm.conf(5).
 pub type NodeKeys = BTreeMap<String, String>;
@@ -78,6 +80,7 @@ fn check_pair(key: &str, value: &str, has_facility_level: bool) -> Result<(), St
         Some(_) if value.contains(char::is_control) => Err(format!("{key} has a control character")),
         Some(known)
             if !matches!(known.support, Support::Acted)
+                || ONLY_IN_FILES.contains(&key)
                 || (key == "Topology" && !has_facility_level)
                 || (key == "State" && value.eq_ignore_ascii_case("EXTERNAL")) =>
         {

@@ -4,7 +4,8 @@
 
 use super::extensions::{self, Extension};
 use super::parameters::{
-    BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, NODE_MEMORY_PERCENT, SUSPECT_NODES, SWITCH_AS_NODE_RANK,
+    BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, NODE_MEMORY_PERCENT, SPEC_CORES_FIRST, SUSPECT_NODES,
+    SWITCH_AS_NODE_RANK,
 };
 use super::{Config, OciConf};
 
@@ -71,6 +72,8 @@ const ALL: &[LateSetting] = &[
     key("switch/nvidia_imex", 11, |config| config.imex_channels().is_some()),
     key("the filters of oci.conf", 11, |config| config.oci.as_ref().is_some_and(OciConf::has_filters)).at_once(),
     file(&extensions::CLUSTERS, 11).at_once(),
+    key("CpuSpecList", 12, |config| config.nodes.iter().any(|it| it.cpu_spec_list.is_some())),
+    key("spec_cores_first", 12, |config| config.has_word(&SPEC_CORES_FIRST)),
 ];
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {

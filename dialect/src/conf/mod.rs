@@ -63,6 +63,7 @@ mod select;
 pub mod show;
 mod snapshot_schedule;
 mod source;
+mod spec_cores;
 mod spelling;
 mod stale;
 mod statements;

@@ -232,7 +232,7 @@ fn template(first: &str, fields: &Fields, around: &Surroundings<'_>, findings: &
     }
     let features = fields.list("Features").or(fields.list("Feature")).unwrap_or_default();
     let gres = fields.list("Gres").unwrap_or_default();
-    NodeConf {
+    let node = NodeConf {
         name: String::new(),
         addr: String::new(),
         hostname: String::new(),
@@ -256,7 +256,11 @@ fn template(first: &str, fields: &Fields, around: &Surroundings<'_>, findings: &
             .text("State")
             .map_or(ConfiguredState::Unknown, |text| state(text, fields.place("State"), findings)),
         reason: fields.text("Reason").filter(|reason| !reason.is_empty()).map(str::to_string),
+    };
+    if let Err(why) = node.listed_spec_cores() {
+        findings.refuse(fields.place("CpuSpecList"), format!("{first}: CpuSpecList: {why}"), "it is ignored");
     }
+    node
 }
 
 fn state(text: &str, at: Place, findings: &mut Findings) -> ConfiguredState {

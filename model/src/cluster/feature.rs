@@ -139,6 +139,7 @@ features! {
     InvalidDependencyKept = 12, "`--kill-on-invalid-dep=no` keeps a job although the site has `kill_invalid_depend`.";
     RulesOfChosenPartition = 12, "A job gets `MaxMemPerCPU`, `DefCpuPerGPU` and `DefMemPerGPU` of the partition in which it starts.";
     UncountedGres = 12, "Jobs can ask for a GRES with `no_consume`, which chooses their nodes.";
+    CpuSpecList = 12, "`CpuSpecList` and `spec_cores_first` act.";
 }
 
 impl Feature {

@@ -6,7 +6,7 @@ use muster_dialect::conf::{ConfiguredState, NodeConf, NodeGres, PowerTimes};
 use muster_proto::durable::GresFound;
 
 use crate::config::devices;
-use crate::resources::NodeTotal;
+use crate::resources::{BitSet, NodeTotal};
 
 /// Cores of one node: the length of a bitmap.
 pub(crate) const CORES_MAX: u32 = 65_536;
@@ -42,8 +42,10 @@ pub struct NodeLine {
     pub state: Option<ConfiguredState>,
     /// `Reason=`
     pub reason: String,
-    /// `CoreSpecCount`: cores that jobs do not get. They are the highest ones of the node, so that bitmaps stay short.
+    /// The number of cores that jobs do not get. Unless they are named, they are the highest ones of the node.
     pub spec_cores: u32,
+    /// Those of `CpuSpecList` or `spec_cores_first`.
+    pub named_spec_cores: BitSet,
     /// `MemSpecLimit` in MiB.
     pub spec_mem_mib: u64,
 }
@@ -82,6 +84,18 @@ impl NodeLine {
         })
     }
 
+    /// Takes in which cores the system keeps. `takes_first`: the site has `spec_cores_first`.
+    pub(crate) fn name_spec_cores(&mut self, conf: &NodeConf, takes_first: bool) {
+        let mut cores = conf.listed_spec_cores().unwrap_or_default();
+        if cores.is_empty() && takes_first {
+            cores = conf.first_spec_cores();
+        }
+        if !cores.is_empty() {
+            self.named_spec_cores = cores.into_iter().collect();
+            self.spec_cores = self.named_spec_cores.len();
+        }
+    }
+
     /// From a parsed line.
     pub(crate) fn of(conf: &NodeConf) -> Self {
         Self {
@@ -100,6 +114,7 @@ impl NodeLine {
             state: Some(conf.state),
             reason: conf.reason.clone().unwrap_or_default(),
             spec_cores: conf.core_spec_count,
+            named_spec_cores: BitSet::default(),
             spec_mem_mib: conf.mem_spec_limit_mib,
         }
     }
@@ -112,6 +127,7 @@ fn total(conf: &NodeConf) -> NodeTotal {
         cores_per_socket: conf.cores_per_socket,
         threads_per_core: conf.threads_per_core,
         cores,
+        skipped_cores: BitSet::default(),
         cpus: conf.cpus,
         mem_mib: conf.real_memory_mib.saturating_sub(conf.mem_spec_limit_mib),
         tmp_disk_mib: conf.tmp_disk_mib,

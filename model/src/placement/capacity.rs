@@ -154,9 +154,9 @@ fn usable_cores(offer: FreeNode) -> BitSet {
     usable
 }
 
-fn socket_cores(total: &NodeTotal, socket: u32) -> std::ops::Range<u32> {
-    let per = total.cores_per_socket;
-    (socket * per).min(total.cores)..((socket + 1) * per).min(total.cores)
+fn socket_cores(total: &NodeTotal, socket: u32) -> impl Iterator<Item = u32> + Clone {
+    let (per, end) = (total.cores_per_socket, total.cores + total.skipped_cores.len());
+    ((socket * per).min(end)..((socket + 1) * per).min(end)).filter(|core| !total.skipped_cores.contains(*core))
 }
 
 /// Threads of a core that the tasks use. `--threads-per-core` and `--hint=nomultithread` reduce them.
@@ -249,7 +249,7 @@ pub(crate) fn allocate(
     let needed = cores_for(request, total, portion);
     let gres = take_gres(request, offer, portion, needed)?;
     let cores = match (request.whole, request.core_spec) {
-        (true, 0) => BitSet::first(whole_cores(request, offer)?),
+        (true, 0) => whole_cores(request, offer).map(|_| total.core_set())?,
         // The highest cores of all sockets stay free.
         (true, _) => CoreChoice { free: &free.cores, per_socket: total.cores_per_socket, order: Order::Cyclic(1) }
             .take(whole_cores(request, offer)?, &[], false)?,

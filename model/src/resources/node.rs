@@ -110,6 +110,8 @@ pub struct NodeTotal {
     pub threads_per_core: u32,
     /// `sockets * cores_per_socket`: the length of core bitmaps. Core `c` is on socket `c / cores_per_socket`.
     pub cores: u32,
+    /// Only in the resources for jobs: named cores that the system keeps. `cores` does not count them.
+    pub skipped_cores: BitSet,
     /// Processors as Slurm counts them (`CPUs=`): a core stands for `cpus / cores` of them.
     pub cpus: u32,
     /// Memory for jobs, MiB.
@@ -130,6 +132,18 @@ impl NodeTotal {
         self.cpus.checked_div(self.cores).unwrap_or(1).max(1)
     }
 
+    /// The numbers of its cores.
+    pub fn core_set(&self) -> BitSet {
+        let mut cores = BitSet::first(self.cores + self.skipped_cores.len());
+        cores.subtract(&self.skipped_cores);
+        cores
+    }
+
+    /// Whether this is one of its cores.
+    pub fn has_core(&self, core: u32) -> bool {
+        core < self.cores + self.skipped_cores.len() && !self.skipped_cores.contains(core)
+    }
+
     /// Whether jobs can get parts of its GPUs.
     pub fn shares_gpus(&self) -> bool {
         self.gres.values().any(|pool| pool.shares.is_some())
@@ -137,7 +151,7 @@ impl NodeTotal {
 
     /// All resources, as free ones.
     pub fn free(&self) -> NodeFree {
-        NodeFree { cores: BitSet::first(self.cores), mem_mib: self.mem_mib, gres: self.gres.clone() }
+        NodeFree { cores: self.core_set(), mem_mib: self.mem_mib, gres: self.gres.clone() }
     }
 }
 
@@ -205,7 +219,7 @@ impl NodeFree {
 
     /// Counts these cores as free, if the node has them: it may have been reconfigured with fewer.
     pub fn open(&mut self, cores: &BitSet, total: &NodeTotal) {
-        cores.iter().filter(|core| *core < total.cores).for_each(|core| self.cores.insert(core));
+        cores.iter().filter(|core| total.has_core(*core)).for_each(|core| self.cores.insert(core));
     }
 
     /// The resources of an allocation, as free ones for its steps.

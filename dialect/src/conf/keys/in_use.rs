@@ -24,6 +24,7 @@ pub(super) const SCHEDULER: &[&str] = &[
     "preempt_strict_order",
     "preempt_youngest_first",
     "requeue_delay",
+    "spec_cores_first",
     "whole_hetjob",
 ];
 

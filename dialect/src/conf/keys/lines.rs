@@ -22,7 +22,7 @@ pub(in crate::conf) const NODE: &[Key] = &[
     acted("CoresPerSocket", Count(U16), ""),
     inert("CpuBind", Choice(CPU_BIND), ""),
     acted("CPUs", Count(U16), ""),
-    inert_guard("CpuSpecList", Text, ""),
+    acted("CpuSpecList", Text, ""),
     acted("Feature", List, ""),
     acted("Features", List, ""),
     acted("Gres", List, ""),

@@ -75,6 +75,8 @@ pub const RL_REFILL_PERIOD: Word = word("SlurmctldParameters", "rl_refill_period
 pub const RL_REFILL_RATE: Word = word("SlurmctldParameters", "rl_refill_rate", Number(1, u64::MAX), "2", "Requests that a refill adds.");
 #[rustfmt::skip]
 pub const RL_TABLE_SIZE: Word = word("SlurmctldParameters", "rl_table_size", Number(1, u64::MAX), "8192", "Users whose requests are counted. At most 100000 count.");
+#[rustfmt::skip]
+pub const SPEC_CORES_FIRST: Word = word("SchedulerParameters", "spec_cores_first", Flag, "", "`CoreSpecCount` keeps the first cores of the sockets for the system, and not the last ones of the node.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -127,6 +129,7 @@ pub const ALL: &[Word] = &[
     word("SchedulerParameters", "preempt_strict_order", Flag, "", "The older form of `strict_order`."),
     word("SchedulerParameters", "preempt_youngest_first", Flag, "", "The older form of `youngest_first`."),
     word("SchedulerParameters", "requeue_delay", COUNT, "120", "Seconds that a requeued job waits before it may start again."),
+    SPEC_CORES_FIRST,
     word("SchedulerParameters", "whole_hetjob", Flag, "", "The id of any component stands for the whole heterogeneous job."),
     word("ScronParameters", "enable", Flag, "", "`scrontab` always works, also without this option."),
     word("SlurmctldParameters", "cloud_dns", Flag, "", "Cloud nodes are reached by their names, and never at the address from which they register."),

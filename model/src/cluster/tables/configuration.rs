@@ -1,5 +1,6 @@
 //! Applies the configuration in force to nodes and partitions. Derived, never stored.
 
+use muster_dialect::conf::parameters::SPEC_CORES_FIRST;
 use muster_dialect::conf::{AccountingEnforce, FenceConf, NodePlaces};
 use muster_dialect::errno::SlurmError;
 use std::collections::BTreeMap;
@@ -23,8 +24,16 @@ impl Cluster {
     }
 
     pub(crate) fn node_lines(&self) -> BTreeMap<String, NodeLine> {
-        let lines = self.in_force.iter().flat_map(|in_force| in_force.node_lines());
-        lines.map(|line| (line.name.clone(), line)).collect()
+        let mut lines = BTreeMap::new();
+        let Some(in_force) = &self.in_force else { return lines };
+        let takes_first = in_force.conf.has_word(&SPEC_CORES_FIRST);
+        for (mut line, conf) in in_force.node_lines().zip(&in_force.conf.nodes) {
+            if self.has(Feature::CpuSpecList) {
+                line.name_spec_cores(conf, takes_first);
+            }
+            lines.insert(line.name.clone(), line);
+        }
+        lines
     }
 
     /// Gives each node its line of the configuration in force.

@@ -46,11 +46,12 @@ impl Node {
         &self.line.total
     }
 
-    /// Its resources for jobs: without specialised cores, which are the highest ones.
+    /// Its resources for jobs: without the cores that the system keeps.
     pub fn total_for_jobs(&self) -> NodeTotal {
         let total = self.total();
         let cores = total.cores - self.line.spec_cores.min(total.cores.saturating_sub(1));
-        NodeTotal { cores, cpus: cores * total.cpus_per_core(), ..total.clone() }
+        let skipped_cores = self.line.named_spec_cores.clone();
+        NodeTotal { cores, skipped_cores, cpus: cores * total.cpus_per_core(), ..total.clone() }
     }
 
     /// Whether it is out of service and lacks devices. They may still come, so jobs that need them wait.
@@ -60,12 +61,11 @@ impl Node {
 
     /// The free part of [`Self::total_for_jobs`].
     pub fn free_for_jobs(&self) -> Cow<'_, NodeFree> {
-        let specialised = self.total_for_jobs().cores..self.total().cores;
-        if specialised.is_empty() {
+        if self.line.spec_cores == 0 {
             return Cow::Borrowed(&self.free);
         }
         let mut free = self.free.clone();
-        specialised.for_each(|core| free.cores.remove(core));
+        free.cores = free.cores.common(&self.total_for_jobs().core_set());
         Cow::Owned(free)
     }
 

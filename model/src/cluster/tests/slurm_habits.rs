@@ -2,7 +2,7 @@
 
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::dependency_term::Kind;
-use muster_proto::durable::{CreateStep, Dependency, DependencyTerm, JobSpec, StepSpec, command::Body};
+use muster_proto::durable::{CreateStep, Dependency, DependencyTerm, JobSpec, Sharing, StepSpec, command::Body};
 
 use super::updates::schedule;
 use crate::cluster::testing::*;
@@ -72,5 +72,29 @@ fn a_gres_with_no_consume_chooses_nodes_and_is_not_used_up() {
         let spec = StepSpec { step_id: u32::MAX, overlap: true, tres_per_node: gres.into(), ..StepSpec::default() };
         let step = CreateStep { sluid: jobs[0], spec: Some(spec), ..CreateStep::default() };
         assert!(matches!(scene.client(ALICE, Body::CreateStep(step)), Outcome::Done(_)), "{gres}");
+    }
+}
+
+fn cores(scene: &Scene, sluid: u64) -> Vec<u32> {
+    crate::resources::BitSet::from_bytes(&first_share(scene, sluid).cores).iter().collect()
+}
+
+#[test]
+fn jobs_do_not_get_the_cores_that_the_system_keeps() {
+    let first = format!("{}SchedulerParameters=spec_cores_first\n", CONF.replace("Gres=gpu:2", "CoreSpecCount=1"));
+    let listed = CONF.replace("Gres=gpu:2", "CpuSpecList=0,2");
+    let by_socket = listed.replace("CR_Core_Memory", "CR_Socket_Memory");
+    for (conf, of_one, of_all) in
+        [(first, &[1][..], &[1, 2, 3][..]), (listed, &[1], &[1, 3]), (by_socket, &[1, 3], &[1, 3])]
+    {
+        let mut scene = site(&conf);
+        let one = scene.submit(small(|_| {}));
+        let whole = scene.submit(small(|spec| spec.request.set_sharing(Sharing::Exclusive)));
+        schedule(&mut scene);
+        assert_eq!(cores(&scene, one), of_one);
+        assert_eq!(cores(&scene, whole), of_all);
+        let late = scene.submit(small(|_| {}));
+        assert!(scene.place(late, &[(0, 1)]).is_err(), "apply refuses core 0 too");
+        assert_eq!(scene.reloaded().nodes.get(0).unwrap().line, scene.cluster.nodes.get(0).unwrap().line);
     }
 }

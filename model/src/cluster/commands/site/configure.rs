@@ -110,6 +110,9 @@ impl Cluster {
             self.rebuild_partitions();
             self.events.push(Event::ScheduleAgain);
         }
+        if !Feature::CpuSpecList.is_in(now) && Feature::CpuSpecList.is_in(level) {
+            self.give_nodes_their_lines();
+        }
         if self.has_extra_constraints() || self.has(Feature::AwaitedDevices) {
             self.forget_inventory();
         }
