@@ -140,6 +140,7 @@ features! {
     RulesOfChosenPartition = 12, "A job gets `MaxMemPerCPU`, `DefCpuPerGPU` and `DefMemPerGPU` of the partition in which it starts.";
     UncountedGres = 12, "Jobs can ask for a GRES with `no_consume`, which chooses their nodes.";
     CpuSpecList = 12, "`CpuSpecList` and `spec_cores_first` act.";
+    MinimumOfWholeNodes = 12, "What a job gets with whole nodes counts for `MinTRES` when it takes one of several QOS.";
 }
 
 impl Feature {

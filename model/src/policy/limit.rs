@@ -30,6 +30,8 @@ pub struct Demand {
     pub time_limit_s: u64,
     /// The job may take more, so that limits of the least are not checked.
     pub may_be_more: bool,
+    /// The most that the job may get with whole nodes. This counts for limits of the least.
+    pub of_whole_nodes: Option<Tres>,
 }
 
 impl Demand {
@@ -52,6 +54,7 @@ impl Demand {
             nodes: None,
             time_limit_s: time_limit_s(class, &partition.rules).into(),
             may_be_more: false,
+            of_whole_nodes: None,
         }
     }
 
@@ -66,7 +69,19 @@ impl Demand {
             least.on_node.mem_mib = least.on_node.mem_mib.max(on_node_mib);
             least.tres.mem_mib = least.tres.mem_mib.max(on_node_mib.saturating_mul(least.tres.nodes));
         }
+        if takes_whole_nodes(&class.request, &partition.rules, inventory.select) {
+            least.of_whole_nodes = Some(Self::largest_node(partition, inventory).times(least.tres.nodes));
+        }
         least
+    }
+
+    /// The most CPUs and devices that a node of the partition has. A job does not get its memory with it.
+    fn largest_node(partition: &InventoryPartition, inventory: &Inventory) -> Tres {
+        let mut most = Tres::default();
+        for node_type in partition.node_types.keys() {
+            most.raise_to(&Tres::from(&inventory.node_types[*node_type as usize].total));
+        }
+        Tres { mem_mib: 0, ..most }
     }
 
     /// The least demand with the CPUs of whole nodes, but without their memory.
@@ -100,7 +115,7 @@ impl Demand {
         allocation.nodes.iter().for_each(|part| on_node.raise_to(&Tres::from(part)));
         let nodes = Some(allocation.nodes.iter().map(|part| part.node).collect());
         let time_limit_s = time_limit_s(class, &partition.rules).into();
-        Self { tres, on_node, nodes, time_limit_s, may_be_more: false }
+        Self { tres, on_node, nodes, time_limit_s, may_be_more: false, of_whole_nodes: None }
     }
 }
 
@@ -254,7 +269,8 @@ impl<'a> LimitCheck<'a> {
         let own_seconds = own.saturating_mul(job.time_limit_s);
         let running_seconds = || load.remaining(self.now_s).amount(name);
         match kind {
-            Kind::MaxTresPerJob | Kind::MinTresPerJob => (0, own),
+            Kind::MaxTresPerJob => (0, own),
+            Kind::MinTresPerJob => (0, own.max(job.of_whole_nodes.as_ref().map_or(0, |most| most.amount(name)))),
             Kind::MaxTresPerNode => (0, job.on_node.amount(name)),
             Kind::MaxTresMinsPerJob => (0, own_seconds),
             Kind::GrpTresRunMins | Kind::MaxTresRunMinsPerUser | Kind::MaxTresRunMinsPerAccount => {

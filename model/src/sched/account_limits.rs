@@ -173,7 +173,8 @@ impl AccountLimits {
         let (cpus, mem_mib) = (u64::from(least.each.cores()), u64::from(least.each.memory_mib()));
         let on_node = Tres { cpus, mem_mib, nodes: 1, ..Tres::default() };
         let tres = on_node.clone().times(u64::from(least.nodes.max(1)));
-        let demand = Demand { tres, on_node, nodes: None, time_limit_s: least.length.into(), may_be_more: true };
+        let demand =
+            Demand { tres, on_node, time_limit_s: least.length.into(), may_be_more: true, ..Demand::default() };
         !self.are_enforced() || self.check(now_ms).may_start(&Owner::of(class, partition), &demand).is_ok()
     }
 

@@ -63,7 +63,10 @@ impl Cluster {
         let least =
             if self.has(Feature::WholeNodeMemory) { Demand::least_granted } else { Demand::least_with_granted_cpus };
         let denial = |name: &String| {
-            let demand = least(class, check.inventory.partitions.get(name)?, check.inventory);
+            let mut demand = least(class, check.inventory.partitions.get(name)?, check.inventory);
+            if !self.has(Feature::MinimumOfWholeNodes) {
+                demand.of_whole_nodes = None;
+            }
             check.may_start(&Owner::of(class, name), &demand).err()
         };
         // One partition without a denial is enough.

@@ -279,3 +279,21 @@ fn deny_on_limit_lets_a_job_wait_for_a_closed_qos() {
     let sluid = scene.submit(job("alice", 1));
     assert_eq!(reason(&scene, sluid), Some(Reason::QosGrpJobsLimit));
 }
+
+#[test]
+fn a_whole_node_meets_a_minimum_of_gpus_that_it_has() {
+    let mut scene = site_with(&format!("{ENFORCED}{CONF}AccountingStorageTRES=gres/gpu\nDefMemPerCPU=10\n"));
+    let limits = limit(LimitKind::MinTresPerJob, "gres/gpu", 1);
+    set_qos(&mut scene, "fast", QosSettings { limits, ..QosSettings::default() });
+    let mut submit = |partition: &str, sharing| {
+        let mut spec = with_qos(job("alice", 1), "fast");
+        spec.policy.partitions = partition.to_owned();
+        spec.request.set_sharing(sharing);
+        scene.submit(spec)
+    };
+    let shared = submit("short", muster_proto::durable::Sharing::Partition);
+    let whole = submit("short", muster_proto::durable::Sharing::Exclusive);
+    assert_eq!(reason(&scene, whole), None);
+    assert_eq!(schedule(&mut scene), [whole]);
+    assert!(reason(&scene, shared).is_some());
+}
