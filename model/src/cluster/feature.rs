@@ -141,6 +141,7 @@ features! {
     UncountedGres = 12, "Jobs can ask for a GRES with `no_consume`, which chooses their nodes.";
     CpuSpecList = 12, "`CpuSpecList` and `spec_cores_first` act.";
     MinimumOfWholeNodes = 12, "What a job gets with whole nodes counts for `MinTRES` when it takes one of several QOS.";
+    ArrayTasksPreempt = 12, "Each task of an array preempts for itself, without waiting for the victims of the task before.";
 }
 
 impl Feature {

@@ -148,7 +148,7 @@ struct Cycle<'s> {
     plans: &'s mut BTreeMap<(u64, usize), ClassPlan>,
     /// Started tasks of each job.
     started: BTreeMap<u64, u32>,
-    /// Started tasks of each array that has a throttle, by its id.
+    /// Tasks that have started or have a claim, of each array that has a throttle, by its id.
     throttled: BTreeMap<u32, u32>,
     placements: Vec<Placement>,
     preempts: Vec<Preempt>,
@@ -339,6 +339,8 @@ impl Cycle<'_> {
     fn may_start(&self, sluid: u64, job: &Job) -> bool {
         let has_room =
             job.throttle.is_none_or(|it| self.throttled.get(&it.array_job_id).is_none_or(|count| *count < it.room));
+        // A task with a claim is counted already.
+        let has_room = has_room || self.known.contest.claimants.contains(&sluid);
         has_room && self.is_left(sluid, job) && !self.restarting.contains(&sluid)
     }
 

@@ -297,3 +297,16 @@ fn the_batch_script_is_warned_only_by_its_own_signal() {
         assert_eq!(signals.iter().map(|it| it.signal).collect::<Vec<_>>(), expected);
     }
 }
+
+#[test]
+fn the_tasks_of_an_array_preempt_side_by_side_but_no_more_than_may_run() {
+    for (max_running, expected) in [(0, 3), (2, 2), (1, 1)] {
+        let mut scene = site(QosSettings { grace_s: Some(60), ..QosSettings::default() });
+        running(&mut scene, &[1, 1, 1, 1]);
+        scene.submit(JobSpec { array: array(1, 3, max_running).array, ..job("high", 1) });
+        let mut victims: Vec<u64> = (0..6).flat_map(|_| schedule(&mut scene)).collect();
+        victims.sort_unstable();
+        victims.dedup();
+        assert_eq!(victims.len(), expected, "%{max_running}");
+    }
+}

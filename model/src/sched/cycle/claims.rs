@@ -74,6 +74,9 @@ impl Cycle<'_> {
     ) -> Result<(), Denial> {
         self.accounts.start(&prepared.class, allocation, partition, &self.inventory, self.now_ms)?;
         self.withhold(turn.sluid, prepared, allocation);
+        if let Some(throttle) = self.jobs.get(&turn.sluid).and_then(|job| job.throttle) {
+            *self.throttled.entry(throttle.array_job_id).or_default() += 1;
+        }
         self.reasons.note(turn.sluid, PendingReason::of(Reason::Resources));
         Ok(())
     }

@@ -90,7 +90,14 @@ fn commit(scene: &mut Scene, plan: &CommitPlan) {
     let accepted = Outcome::Planned { accepted: plan.placements.len() as u32, refused: Vec::new() };
     assert_eq!(scene.lead(Body::CommitPlan(plan.clone())), accepted, "{plan:?}");
     for decision in plan.preempts.iter().filter(|it| plan.placements.iter().all(|other| other.sluid != it.sluid)) {
-        assert_eq!(scene.job(decision.sluid).row.claim.as_ref().map(|it| &it.victims), Some(&decision.victims));
+        // The claim of an array's task is on the record that was split off for it.
+        let array_id = scene.job(decision.sluid).row.array_job_id;
+        let is_own = |row: &muster_proto::durable::JobRow| {
+            row.sluid == decision.sluid || (array_id != 0 && row.array_job_id == array_id)
+        };
+        let records = scene.cluster.jobs.after(0).filter(|job| is_own(&job.row));
+        let mut claims = records.filter_map(|job| job.row.claim.as_ref());
+        assert!(claims.any(|claim| claim.victims == decision.victims), "{decision:?}");
     }
 }
 

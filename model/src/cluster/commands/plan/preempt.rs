@@ -18,6 +18,7 @@ use crate::cluster::tables::job::{Job, began_ms, can_wait, is_ending};
 use crate::cluster::tables::restart::RestartStage;
 use crate::config::{Partition, PreemptMode};
 use crate::policy::preemption::Party;
+use crate::resources::array;
 
 /// Victims of one job. Further ones are left alone.
 pub const VICTIMS_MAX: usize = 1_000;
@@ -51,8 +52,20 @@ impl Cluster {
         // For a job that restarts, the scheduler keeps the resources without a claim.
         if !victims.is_empty() && job.is_startable() {
             let claim = Claim { allocation: allocation.cloned(), victims, priority: waiting.priority };
-            self.edit_claim(decision.sluid, Some(Box::new(claim)));
+            let claimant = self.claimant_in(&job);
+            self.edit_claim(claimant, Some(Box::new(claim)));
             self.events.push(Event::ScheduleAgain);
+        }
+    }
+
+    /// The record that gets a claim. The next task of an array gets its own, so that further tasks can preempt too.
+    fn claimant_in(&mut self, job: &Job) -> u64 {
+        match array::lowest(&job.row.pending_tasks) {
+            Some(task) if self.has(Feature::ArrayTasksPreempt) => {
+                self.edit_claim(job.sluid(), None);
+                self.split_task(job.sluid(), task)
+            }
+            _ => job.sluid(),
         }
     }
 
@@ -66,7 +79,6 @@ impl Cluster {
         Party { qos: &job.spec().policy.qos, partition, priority, is_external: job.is_external() }
     }
 
-    /// Of an array, the next task has the claim.
     pub(super) fn edit_claim(&mut self, sluid: u64, claim: Option<Box<Claim>>) {
         if self.jobs.get(sluid).is_some_and(|job| job.row.claim != claim) {
             self.edit_job(sluid, |row| row.claim = claim);
