@@ -4,8 +4,8 @@
 
 use super::extensions::{self, Extension};
 use super::parameters::{
-    BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, NODE_MEMORY_PERCENT, SPEC_CORES_FIRST, SUSPECT_NODES,
-    SWITCH_AS_NODE_RANK,
+    BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END, SPEC_CORES_FIRST,
+    SUSPECT_NODES, SWITCH_AS_NODE_RANK,
 };
 use super::{Config, OciConf};
 
@@ -74,6 +74,7 @@ const ALL: &[LateSetting] = &[
     file(&extensions::CLUSTERS, 11).at_once(),
     key("CpuSpecList", 12, |config| config.nodes.iter().any(|it| it.cpu_spec_list.is_some())),
     key("spec_cores_first", 12, |config| config.has_word(&SPEC_CORES_FIRST)),
+    key("pack_serial_at_end", 12, |config| config.has_word(&PACK_SERIAL_AT_END)).at_once(),
 ];
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {

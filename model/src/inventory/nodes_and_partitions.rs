@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use muster_dialect::conf::parameters::PACK_SERIAL_AT_END;
 use muster_dialect::conf::{AccountingEnforce, Config, Consumable, FeatureHelpers, NodePlaces, SelectType, Topologies};
 use muster_dialect::hostlist;
 use muster_dialect::tres::{GPU, TresName};
@@ -48,6 +49,8 @@ pub struct Select {
     pub one_task_per_core: bool,
     /// `CR_CORE_DEFAULT_DIST_BLOCK`: the cores of a job are not dealt over the sockets.
     pub block_cores: bool,
+    /// `pack_serial_at_end`: jobs of one CPU get the last nodes.
+    pub packs_serial_at_end: bool,
 }
 
 impl Select {
@@ -66,6 +69,7 @@ impl Select {
             least_loaded: parameters.least_loaded_nodes,
             one_task_per_core: parameters.one_task_per_core,
             block_cores: parameters.core_default_dist_block,
+            packs_serial_at_end: config.conf.has_word(&PACK_SERIAL_AT_END),
         }
     }
 }

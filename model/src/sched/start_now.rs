@@ -56,6 +56,7 @@ impl Pool {
             return Found::TooFew(demand.anywhere());
         }
         let open = &*self.in_free_leaves(prepared, open);
+        let open = &*self.in_order_for(prepared, open);
         if prepared
             .request
             .only_block_rule()
@@ -80,6 +81,18 @@ impl Pool {
         }
         let found = self.allocate(prepared, candidates, until, |at| self.rank(at)).map_or(Found::None, Found::Nodes);
         if self.inventory.helpers.is_none() { found } else { self.find_with_features(prepared, open, found) }
+    }
+
+    /// With `pack_serial_at_end`, a job of one CPU takes the nodes of each rank from the last.
+    fn in_order_for<'a>(&self, prepared: &Prepared, open: &'a [u32]) -> Cow<'a, [u32]> {
+        let request = &prepared.request;
+        let is_serial =
+            request.want_nodes == 1 && request.tasks == 1 && request.cpus_per_task.max(request.min_cpus) == 1;
+        if !self.inventory.select.packs_serial_at_end || !is_serial {
+            return Cow::Borrowed(open);
+        }
+        let ranks = open.chunk_by(|one, next| self.rank(*one) == self.rank(*next));
+        Cow::Owned(ranks.flat_map(|equal| equal.iter().rev().copied()).collect())
     }
 
     /// Jobs get the nodes with the lowest rank.

@@ -20,6 +20,7 @@ pub(super) const SCHEDULER: &[&str] = &[
     "max_script_size",
     "max_switch_wait",
     "nohold_on_prolog_fail",
+    "pack_serial_at_end",
     "preempt_reorder_count",
     "preempt_strict_order",
     "preempt_youngest_first",

@@ -77,6 +77,8 @@ pub const RL_REFILL_RATE: Word = word("SlurmctldParameters", "rl_refill_rate", N
 pub const RL_TABLE_SIZE: Word = word("SlurmctldParameters", "rl_table_size", Number(1, u64::MAX), "8192", "Users whose requests are counted. At most 100000 count.");
 #[rustfmt::skip]
 pub const SPEC_CORES_FIRST: Word = word("SchedulerParameters", "spec_cores_first", Flag, "", "`CoreSpecCount` keeps the first cores of the sockets for the system, and not the last ones of the node.");
+#[rustfmt::skip]
+pub const PACK_SERIAL_AT_END: Word = word("SchedulerParameters", "pack_serial_at_end", Flag, "", "A job of one CPU gets the last of the nodes with the lowest weight, so that the first ones stay free for larger jobs.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -125,6 +127,7 @@ pub const ALL: &[Word] = &[
     word("SchedulerParameters", "max_script_size", Number(0, u64::MAX), "4194304", "The largest batch script, in bytes."),
     word("SchedulerParameters", "max_switch_wait", Number(0, u64::MAX), "300", "The longest wait for `--switches`, in seconds."),
     word("SchedulerParameters", "nohold_on_prolog_fail", Flag, "", "A job is requeued without a hold if its prolog fails."),
+    PACK_SERIAL_AT_END,
     word("SchedulerParameters", "preempt_reorder_count", COUNT, "", "The older form of `reorder_count`."),
     word("SchedulerParameters", "preempt_strict_order", Flag, "", "The older form of `strict_order`."),
     word("SchedulerParameters", "preempt_youngest_first", Flag, "", "The older form of `youngest_first`."),

@@ -98,3 +98,13 @@ fn jobs_do_not_get_the_cores_that_the_system_keeps() {
         assert_eq!(scene.reloaded().nodes.get(0).unwrap().line, scene.cluster.nodes.get(0).unwrap().line);
     }
 }
+
+#[test]
+fn only_serial_jobs_go_to_the_last_node_with_pack_serial_at_end() {
+    for (word, of_serial) in [("pack_serial_at_end", 3), ("bf_continue", 0)] {
+        let mut scene = site(&format!("{CONF}SchedulerParameters={word}\n"));
+        let jobs = [1, 1, 2].map(|tasks| scene.submit(small(|spec| spec.request.ntasks = tasks)));
+        schedule(&mut scene);
+        assert_eq!(jobs.map(|sluid| first_share(&scene, sluid).node), [of_serial, of_serial, 0]);
+    }
+}
