@@ -292,7 +292,8 @@ impl Cycle<'_> {
         while self.has_room() && self.may_start(turn.sluid, job) {
             let Err(reason) = self.start(turn, job, &prepared, partition) else { continue };
             let is_at_limit = self.known.at_limit.contains(&(turn.class, turn.place.number));
-            let keeps_nothing = self.accounts.keep_nothing(&turn, self.limits.reserve_priority);
+            let keeps_nothing =
+                self.accounts.keep_nothing(&turn, self.limits.reserve_priority) || self.is_beyond_share(turn);
             self.known.unplanned.extend(keeps_nothing.then_some((turn.class, turn.place.number)));
             if is_at_limit || self.known.contest.claimants.contains(&turn.sluid) || keeps_nothing {
                 self.reasons.note(turn.sluid, reason);
@@ -304,6 +305,12 @@ impl Cycle<'_> {
             self.reasons.note(turn.sluid, PendingReason::of(Reason::JobArrayTaskLimit));
         }
         None
+    }
+
+    /// Whether the job would need a planned start, and its owner has no more of them.
+    fn is_beyond_share(&self, turn: Turn) -> bool {
+        let (class, partition) = (&turn.queue.class, &turn.place.scope.partition);
+        self.known.shares.is_used_up(self.limits.shares, class, partition) && !self.known.planned.contains(&turn.sluid)
     }
 
     fn is_over_misfits(&self, queue: &ClassQueue) -> bool {
@@ -493,6 +500,7 @@ impl Cycle<'_> {
         if self.limits.max_jobs_backfill > 0 {
             self.known.await_nodes(self.pool, &prepared, partition);
             if self.known.planned.insert(turn.sluid) {
+                self.known.shares.add(self.limits.shares, &turn.queue.class, &turn.place.scope.partition);
                 let opening = self.plan_start(key, &prepared);
                 self.estimate(&mut reason, opening);
             }

@@ -7,6 +7,7 @@ use crate::inventory::InventoryPartition;
 use crate::resources::BitSet;
 use crate::sched::contest::Contest;
 use crate::sched::demand::Demand;
+use crate::sched::plan_shares::PlanShares;
 use crate::sched::pool::{PartitionNodes, Pool};
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{Position, Scope, Turn};
@@ -30,6 +31,8 @@ pub(super) struct Known {
     pub(super) misfits: BTreeMap<u32, u32>,
     /// Jobs with a planned start.
     pub(super) planned: BTreeSet<u64>,
+    /// Their number by owner.
+    pub(super) shares: PlanShares,
     /// Nodes that were looked at to plan heterogeneous jobs.
     pub(super) het_work: usize,
     /// The number of jobs for which nodes are kept free, by scope.

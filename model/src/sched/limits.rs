@@ -3,6 +3,7 @@
 use muster_dialect::conf::{SchedulerType, parameters};
 
 use crate::config::InForce;
+use crate::sched::plan_shares::ShareLimits;
 
 /// How long shorter jobs may pass a job, if `bf_shortest_first` has no value: a week.
 const PASSED_MINUTES: u32 = 7 * 1_440;
@@ -18,6 +19,8 @@ pub struct Limits {
     pub max_jobs_backfill: u32,
     /// Jobs of each partition that no later job may delay (`bf_job_part_count_reserve`).
     pub reserved: u32,
+    /// Planned starts of each user, association and partition.
+    pub shares: ShareLimits,
     /// Nodes are kept free only for jobs with at least this priority (`bf_min_prio_reserve`).
     pub reserve_priority: u32,
     /// How far ahead backfill plans, seconds (`bf_window`).
@@ -42,6 +45,7 @@ impl Default for Limits {
             max_jobs_main: 1_000,
             max_jobs_backfill: 100,
             reserved: 1,
+            shares: ShareLimits::NONE,
             reserve_priority: 0,
             bf_window_s: 24 * 3600,
             bf_resolution_s: 60,
@@ -72,6 +76,7 @@ impl Limits {
                 Some(0) => u32::MAX,
                 count => count.unwrap_or(default.reserved),
             },
+            shares: ShareLimits::of(&config.conf),
             reserve_priority: number(&parameters::BF_RESERVE_PRIORITY).unwrap_or(0),
             bf_interval_s: number(&parameters::BF_INTERVAL).unwrap_or(default.bf_interval_s).max(1),
             bf_window_s: window_min.unwrap_or(default.bf_window_s),

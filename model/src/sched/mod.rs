@@ -15,6 +15,7 @@
 //! | `account_limits` | limits of associations and QOS |
 //! | `pool/power` | power budgets, and the order of nodes by heat |
 //! | `cycle`, `known` | one scheduling cycle, and what it leaves for the next one |
+//! | `limits`, `plan_shares` | how many jobs a cycle looks at and plans, in all and for each owner |
 //! | `prepared`, `start_now`, `class_plan`, `block_plan`, `shape` | where a job can start now, and where and when later |
 //! | `het` | heterogeneous jobs |
 //! | `restart` | jobs that start again on their own nodes after a fault |
@@ -46,6 +47,7 @@ mod limits;
 mod never;
 mod partition_cap;
 mod pending_reason;
+mod plan_shares;
 mod pool;
 mod preempt;
 mod prepared;
@@ -72,6 +74,7 @@ mod tests;
 
 pub use follow::Update;
 pub use limits::Limits;
+pub use plan_shares::ShareLimits;
 pub use pool::Shortfall;
 pub use remedies::{ClassAfter, update_of};
 pub use standing::Standing;

@@ -79,6 +79,14 @@ pub const RL_TABLE_SIZE: Word = word("SlurmctldParameters", "rl_table_size", Num
 pub const SPEC_CORES_FIRST: Word = word("SchedulerParameters", "spec_cores_first", Flag, "", "`CoreSpecCount` keeps the first cores of the sockets for the system, and not the last ones of the node.");
 #[rustfmt::skip]
 pub const PACK_SERIAL_AT_END: Word = word("SchedulerParameters", "pack_serial_at_end", Flag, "", "A job of one CPU gets the last of the nodes with the lowest weight, so that the first ones stay free for larger jobs.");
+#[rustfmt::skip]
+pub const BF_JOBS_OF_ASSOCIATION: Word = word("SchedulerParameters", "bf_max_job_assoc", COUNT, "0", "Waiting jobs of each association that get a planned or estimated start. 0: no limit.");
+#[rustfmt::skip]
+pub const BF_JOBS_OF_PARTITION: Word = word("SchedulerParameters", "bf_max_job_part", COUNT, "0", "Waiting jobs of each partition that get a planned or estimated start. 0: no limit.");
+#[rustfmt::skip]
+pub const BF_JOBS_OF_USER: Word = word("SchedulerParameters", "bf_max_job_user", COUNT, "0", "Waiting jobs of each user that get a planned or estimated start. 0: no limit.");
+#[rustfmt::skip]
+pub const BF_JOBS_OF_USER_IN_PARTITION: Word = word("SchedulerParameters", "bf_max_job_user_part", COUNT, "0", "Waiting jobs of each user in each partition that get a planned or estimated start. 0: no limit.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -113,7 +121,11 @@ pub const ALL: &[Word] = &[
     BF_INTERVAL,
     BF_RESERVE_COUNT,
     word("SchedulerParameters", "bf_licenses", Flag, "", "Muster always does this."),
+    BF_JOBS_OF_ASSOCIATION,
+    BF_JOBS_OF_PARTITION,
     BF_JOBS_TESTED,
+    BF_JOBS_OF_USER,
+    BF_JOBS_OF_USER_IN_PARTITION,
     BF_RESERVE_PRIORITY,
     BF_RESOLUTION,
     BF_SHORTEST_FIRST,

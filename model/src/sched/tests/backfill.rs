@@ -257,3 +257,19 @@ fn a_job_that_waits_for_the_cpus_of_its_partition_keeps_only_these() {
     assert_eq!(started("-p few -n2 -t 600"), [3, 2]);
     assert_eq!(started("-p few -n3 -t 600"), [3]);
 }
+
+#[test]
+fn one_user_gets_no_more_planned_starts_than_bf_max_job_user() {
+    let started = |user| {
+        let mut world = one_waits();
+        world.job(2, 90, "-N2 -n8 -t 300");
+        world.job(3, 80, "-N3 -n12 -t 600");
+        world.job(4, 70, "-N1 -n4 -t 900");
+        let shares = crate::sched::ShareLimits { user, ..crate::sched::ShareLimits::NONE };
+        let plan = world.standing().plan(&Limits { reserved: u32::MAX, shares, ..Limits::default() });
+        plan.placements.iter().map(|placement| placement.sluid).collect::<Vec<_>>()
+    };
+    assert_eq!(started(0), [2]);
+    assert_eq!(started(2), [2]);
+    assert_eq!(started(1), [2, 4], "job 3 keeps no node free");
+}

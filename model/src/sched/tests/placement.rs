@@ -9,6 +9,7 @@ const MAIN_ONLY: Limits = Limits {
     max_jobs_backfill: 0,
     reserve_priority: 0,
     reserved: 1,
+    shares: crate::sched::ShareLimits::NONE,
     bf_window_s: 86_400,
     bf_resolution_s: 60,
     shortest_first_s: None,
