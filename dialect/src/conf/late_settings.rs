@@ -4,8 +4,9 @@
 
 use super::extensions::{self, Extension};
 use super::parameters::{
-    BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END, SPEC_CORES_FIRST,
-    SUSPECT_NODES, SWITCH_AS_NODE_RANK,
+    ALLOW_ZERO_LICENSES, BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, IGNORE_CONSTRAINT_VALIDATION,
+    IGNORE_PREFER_VALIDATION, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END, SPEC_CORES_FIRST, SUSPECT_NODES,
+    SWITCH_AS_NODE_RANK,
 };
 use super::{Config, OciConf};
 
@@ -75,6 +76,9 @@ const ALL: &[LateSetting] = &[
     key("CpuSpecList", 12, |config| config.nodes.iter().any(|it| it.cpu_spec_list.is_some())),
     key("spec_cores_first", 12, |config| config.has_word(&SPEC_CORES_FIRST)),
     key("pack_serial_at_end", 12, |config| config.has_word(&PACK_SERIAL_AT_END)).at_once(),
+    key("allow_zero_lic", 12, |config| config.has_word(&ALLOW_ZERO_LICENSES)),
+    key("ignore_constraint_validation", 12, |config| config.has_word(&IGNORE_CONSTRAINT_VALIDATION)),
+    key("ignore_prefer_validation", 12, |config| config.has_word(&IGNORE_PREFER_VALIDATION)),
 ];
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {

@@ -1,6 +1,7 @@
 //! The parts of the cluster that rarely change, for the scheduler and for submit: nodes, node
 //! types, partitions, selection rules.
 
+mod awaited;
 mod extras;
 mod gpu_defaults;
 mod node_types;
@@ -9,6 +10,7 @@ mod power;
 mod priority_rules;
 mod topology;
 
+pub use awaited::Awaited;
 pub(crate) use extras::Extras;
 pub use gpu_defaults::GpuDefaults;
 pub use node_types::NodeType;

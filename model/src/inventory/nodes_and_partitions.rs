@@ -14,6 +14,7 @@ use muster_dialect::tres::{GPU, TresName};
 use muster_proto::durable::Allocation;
 
 use crate::config::{InForce, Partition};
+use crate::inventory::awaited::Awaited;
 use crate::inventory::extras::Extras;
 use crate::inventory::gpu_defaults::GpuDefaults;
 use crate::inventory::node_types::{NodeType, NodeTypes};
@@ -194,6 +195,8 @@ pub struct Inventory {
     pub layout: Topologies,
     /// The trees and block topologies of `layout`, by name.
     pub topologies: BTreeMap<String, Arc<Topology>>,
+    /// What jobs may wait for although the cluster lacks it.
+    pub awaited: Awaited,
     /// `None`: no feature can change.
     pub helpers: Option<FeatureHelpers>,
     /// Positions of the nodes that take only external jobs, ascending.
@@ -242,6 +245,7 @@ impl Inventory {
             layout: places
                 .map_or_else(|| config.conf.conf_topologies(), |it| config.topologies.clone().with_places(it)),
             topologies: BTreeMap::new(),
+            awaited: Awaited::default(),
             helpers: None,
             external: Arc::default(),
             extras: Extras::default(),

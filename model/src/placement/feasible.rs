@@ -30,6 +30,10 @@ pub fn feasible(inventory: &Inventory, spec: &JobSpec) -> Result<(), Denial> {
     // The `Extra` of nodes changes often, so the job waits for it.
     class.request.placement_options.iter_mut().for_each(|options| options.extra_constraint.clear());
     check_names(inventory, &class.request, &spec.identity)?;
+    if inventory.awaited.features && !class.request.features.is_empty() {
+        // The nodes with these features may be larger than any that the cluster has now.
+        return Ok(());
+    }
     let mut first_error = None;
     for name in &class.partitions {
         let partition = inventory.partitions.get(name).ok_or(Denial::Partition)?;
@@ -54,10 +58,13 @@ pub(crate) fn check_names(inventory: &Inventory, request: &Request, user: &Ident
         let has = |features: &[String]| features.iter().any(|it| it == name);
         inventory.node_types.iter().any(|it| has(&it.features) || (may_change && has(&it.inactive)))
     };
-    let are_valid = |names: Vec<&str>| names.len() <= FEATURE_NAMES_MAX && names.into_iter().all(known);
-    Constraint::parse(&request.features).filter(|it| are_valid(it.names().collect())).ok_or(Denial::Feature)?;
+    let are_valid = |names: Vec<&str>, may_be_unknown: bool| {
+        names.len() <= FEATURE_NAMES_MAX && (may_be_unknown || names.into_iter().all(known))
+    };
+    let constraint = Constraint::parse(&request.features);
+    constraint.filter(|it| are_valid(it.names().collect(), inventory.awaited.features)).ok_or(Denial::Feature)?;
     let prefer = Features::parse(&request.options().prefer).ok();
-    prefer.filter(|it| are_valid(it.names())).ok_or(Denial::PreferredFeature)?;
+    prefer.filter(|it| are_valid(it.names(), inventory.awaited.preferred_features)).ok_or(Denial::PreferredFeature)?;
     if inventory.helpers.is_some() {
         Constraint::of(&request.features, inventory).ok_or(Denial::Feature)?;
         Constraint::of(&request.options().prefer, inventory).ok_or(Denial::PreferredFeature)?;
@@ -78,7 +85,8 @@ pub(crate) fn check_names(inventory: &Inventory, request: &Request, user: &Ident
         }
     }
     let licenses = licenses::parse(&request.licenses).ok_or(Denial::License)?;
-    if FreeLicenses(inventory.licenses.clone()).has(&licenses) { Ok(()) } else { Err(Denial::License) }
+    let may_come = inventory.awaited.licenses && licenses.keys().all(|name| inventory.licenses.contains_key(name));
+    if may_come || FreeLicenses(inventory.licenses.clone()).has(&licenses) { Ok(()) } else { Err(Denial::License) }
 }
 
 fn feasible_in(inventory: &Inventory, class: &JobClass, partition: &InventoryPartition) -> Result<(), Denial> {

@@ -2,6 +2,7 @@
 
 /// SchedulerParameters
 pub(super) const SCHEDULER: &[&str] = &[
+    "allow_zero_lic",
     "bf_continue",
     "bf_interval",
     "bf_job_part_count_reserve",
@@ -20,6 +21,8 @@ pub(super) const SCHEDULER: &[&str] = &[
     "enable_hetjob_steps",
     "enable_user_top",
     "extra_constraints",
+    "ignore_constraint_validation",
+    "ignore_prefer_validation",
     "jobs_per_user_per_hour",
     "max_script_size",
     "max_switch_wait",

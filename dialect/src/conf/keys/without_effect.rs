@@ -76,7 +76,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("PrologFlags=RunInJob", Differs("prologs and epilogs run outside of the job's cgroups")),
     ("PropagatePrioProcess", Differs("tasks have the nice value of the node daemon")),
     ("ResvEpilog ResvProlog SlurmctldPrimaryOffProg SlurmctldPrimaryOnProg UnkillableStepProgram", Differs("this program is not run")),
-    ("SchedulerParameters=allow_zero_lic,ignore_constraint_validation,ignore_prefer_validation", Differs("a job is refused if it names what the cluster does not have")),
     ("SchedulerParameters=assoc_limit_stop", Differs("other jobs pass one that waits for a limit")),
     ("SchedulerParameters=delay_boot", Differs("a job does not wait for nodes that need no reboot")),
     ("SchedulerParameters=disable_job_shrink", Differs("users may shrink their jobs")),

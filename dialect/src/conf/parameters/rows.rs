@@ -87,6 +87,12 @@ pub const BF_JOBS_OF_PARTITION: Word = word("SchedulerParameters", "bf_max_job_p
 pub const BF_JOBS_OF_USER: Word = word("SchedulerParameters", "bf_max_job_user", COUNT, "0", "Waiting jobs of each user that get a planned or estimated start. 0: no limit.");
 #[rustfmt::skip]
 pub const BF_JOBS_OF_USER_IN_PARTITION: Word = word("SchedulerParameters", "bf_max_job_user_part", COUNT, "0", "Waiting jobs of each user in each partition that get a planned or estimated start. 0: no limit.");
+#[rustfmt::skip]
+pub const ALLOW_ZERO_LICENSES: Word = word("SchedulerParameters", "allow_zero_lic", Flag, "", "A job that asks for more of a license than the cluster has waits, and is not refused.");
+#[rustfmt::skip]
+pub const IGNORE_CONSTRAINT_VALIDATION: Word = word("SchedulerParameters", "ignore_constraint_validation", Flag, "", "A job whose `--constraint` names a feature that no node has waits, and is not refused.");
+#[rustfmt::skip]
+pub const IGNORE_PREFER_VALIDATION: Word = word("SchedulerParameters", "ignore_prefer_validation", Flag, "", "`--prefer` may name a feature that no node has.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -117,6 +123,7 @@ pub const ALL: &[Word] = &[
     word("PreemptParameters", "send_user_signal", Flag, "", "A preempted job gets the signal of its `--signal` instead of the first SIGTERM, and at least a second of grace time."),
     word("PreemptParameters", "strict_order", Flag, "", "The repeated search for victims does not prefer those on the nodes that the first search found."),
     word("PreemptParameters", "youngest_first", Flag, "", "The jobs that started last are preempted first, whatever their rank."),
+    ALLOW_ZERO_LICENSES,
     word("SchedulerParameters", "bf_continue", Flag, "", "Muster always does this."),
     BF_INTERVAL,
     BF_RESERVE_COUNT,
@@ -135,6 +142,8 @@ pub const ALL: &[Word] = &[
     word("SchedulerParameters", "enable_hetjob_steps", Flag, "", "Steps may span them, which is the default."),
     word("SchedulerParameters", "enable_user_top", Flag, "", "Users may run `scontrol top`."),
     EXTRA_CONSTRAINTS,
+    IGNORE_CONSTRAINT_VALIDATION,
+    IGNORE_PREFER_VALIDATION,
     JOBS_PER_HOUR,
     word("SchedulerParameters", "max_script_size", Number(0, u64::MAX), "4194304", "The largest batch script, in bytes."),
     word("SchedulerParameters", "max_switch_wait", Number(0, u64::MAX), "300", "The longest wait for `--switches`, in seconds."),

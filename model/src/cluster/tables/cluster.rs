@@ -30,7 +30,7 @@ use crate::cluster::tables::reservations::ReservationTable;
 use crate::cluster::tables::rows::Rows;
 use crate::cluster::tables::watts::WattsInUse;
 use crate::config::{InForce, Settings};
-use crate::inventory::{Extras, Inventory, InventoryNode, PowerRules, PriorityRules};
+use crate::inventory::{Awaited, Extras, Inventory, InventoryNode, PowerRules, PriorityRules};
 use crate::policy::priority::Priorities;
 use crate::resources::licenses::FreeLicenses;
 
@@ -243,6 +243,9 @@ impl Cluster {
             self.partitions.iter().map(|partition| (**partition).clone()),
             self.node_places().as_ref(),
         );
+        if self.has(Feature::AwaitedNames) {
+            inventory.awaited = Awaited::of(&config.conf);
+        }
         inventory.helpers = self.feature_helpers().cloned();
         if self.has_extra_constraints() {
             let present = self.nodes.iter().filter(|node| !node.row.removed);

@@ -108,3 +108,22 @@ fn only_serial_jobs_go_to_the_last_node_with_pack_serial_at_end() {
         assert_eq!(jobs.map(|sluid| first_share(&scene, sluid).node), [of_serial, of_serial, 0]);
     }
 }
+
+#[test]
+fn a_site_can_let_jobs_wait_for_features_and_licenses_that_it_lacks() {
+    let jobs = || {
+        [
+            small(|spec| spec.request.features = "coming".into()),
+            small(|spec| spec.request.licenses = "matlab:3".into()),
+            small(|spec| spec.request.options_mut().prefer = "coming".into()),
+        ]
+    };
+    let mut usual = site(CONF);
+    assert_eq!(jobs().map(|spec| is_accepted(&mut usual, spec)), [false; 3]);
+    let words = "ignore_constraint_validation,ignore_prefer_validation,allow_zero_lic";
+    let mut scene = site(&format!("{CONF}SchedulerParameters={words}\n"));
+    let sluids = jobs().map(|spec| scene.submit(spec));
+    schedule(&mut scene);
+    assert_eq!(sluids.map(|sluid| scene.job(sluid).state()), [JobState::Pending, JobState::Pending, JobState::Running]);
+    assert!(!is_accepted(&mut scene, small(|spec| spec.request.licenses = "typo".into())));
+}
