@@ -5,8 +5,8 @@
 use super::extensions::{self, Extension};
 use super::parameters::{
     ALLOW_ZERO_LICENSES, BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, IGNORE_CONSTRAINT_VALIDATION,
-    IGNORE_PREFER_VALIDATION, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END, SPEC_CORES_FIRST, SUSPECT_NODES,
-    SWITCH_AS_NODE_RANK,
+    IGNORE_PREFER_VALIDATION, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END, REQUEUE_ON_RESUME_FAILURE, SPEC_CORES_FIRST,
+    SUSPECT_NODES, SWITCH_AS_NODE_RANK,
 };
 use super::{Config, OciConf};
 
@@ -79,6 +79,8 @@ const ALL: &[LateSetting] = &[
     key("allow_zero_lic", 12, |config| config.has_word(&ALLOW_ZERO_LICENSES)),
     key("ignore_constraint_validation", 12, |config| config.has_word(&IGNORE_CONSTRAINT_VALIDATION)),
     key("ignore_prefer_validation", 12, |config| config.has_word(&IGNORE_PREFER_VALIDATION)),
+    key("requeue_on_resume_failure", 12, |config| config.has_word(&REQUEUE_ON_RESUME_FAILURE)),
+    key("PrologFlags=ForceRequeueOnFail", 12, |config| config.scripts.prolog_flags.force_requeue_on_fail),
 ];
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {

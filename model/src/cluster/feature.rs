@@ -143,6 +143,7 @@ features! {
     MinimumOfWholeNodes = 12, "What a job gets with whole nodes counts for `MinTRES` when it takes one of several QOS.";
     ArrayTasksPreempt = 12, "Each task of an array preempts for itself, without waiting for the victims of the task before.";
     AwaitedNames = 12, "`ignore_constraint_validation`, `ignore_prefer_validation` and `allow_zero_lic` act.";
+    ForcedRequeue = 12, "`requeue_on_resume_failure` and `PrologFlags=ForceRequeueOnFail` act.";
 }
 
 impl Feature {

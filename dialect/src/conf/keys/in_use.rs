@@ -32,6 +32,7 @@ pub(super) const SCHEDULER: &[&str] = &[
     "preempt_strict_order",
     "preempt_youngest_first",
     "requeue_delay",
+    "requeue_on_resume_failure",
     "spec_cores_first",
     "whole_hetjob",
 ];

@@ -72,7 +72,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("PowerAction Location Program", Differs("only `SuspendProgram`, `ResumeProgram` and `RebootProgram` run")),
     ("PreemptParameters=suspend_grace_time", Differs("a suspended job gets no SIGTSTP first")),
     ("PrioritySiteFactorPlugin", Differs("site factors come only from `scontrol update`")),
-    ("PrologFlags=ForceRequeueOnFail SchedulerParameters=requeue_on_resume_failure", Differs("a job with `--no-requeue` fails then")),
     ("PrologFlags=RunInJob", Differs("prologs and epilogs run outside of the job's cgroups")),
     ("PropagatePrioProcess", Differs("tasks have the nice value of the node daemon")),
     ("ResvEpilog ResvProlog SlurmctldPrimaryOffProg SlurmctldPrimaryOnProg UnkillableStepProgram", Differs("this program is not run")),

@@ -93,6 +93,8 @@ pub const ALLOW_ZERO_LICENSES: Word = word("SchedulerParameters", "allow_zero_li
 pub const IGNORE_CONSTRAINT_VALIDATION: Word = word("SchedulerParameters", "ignore_constraint_validation", Flag, "", "A job whose `--constraint` names a feature that no node has waits, and is not refused.");
 #[rustfmt::skip]
 pub const IGNORE_PREFER_VALIDATION: Word = word("SchedulerParameters", "ignore_prefer_validation", Flag, "", "`--prefer` may name a feature that no node has.");
+#[rustfmt::skip]
+pub const REQUEUE_ON_RESUME_FAILURE: Word = word("SchedulerParameters", "requeue_on_resume_failure", Flag, "", "A batch job whose node does not resume in time is requeued, also with `--no-requeue`.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -153,6 +155,7 @@ pub const ALL: &[Word] = &[
     word("SchedulerParameters", "preempt_strict_order", Flag, "", "The older form of `strict_order`."),
     word("SchedulerParameters", "preempt_youngest_first", Flag, "", "The older form of `youngest_first`."),
     word("SchedulerParameters", "requeue_delay", COUNT, "120", "Seconds that a requeued job waits before it may start again."),
+    REQUEUE_ON_RESUME_FAILURE,
     SPEC_CORES_FIRST,
     word("SchedulerParameters", "whole_hetjob", Flag, "", "The id of any component stands for the whole heterogeneous job."),
     word("ScronParameters", "enable", Flag, "", "`scrontab` always works, also without this option."),

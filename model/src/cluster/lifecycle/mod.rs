@@ -16,6 +16,7 @@ pub(crate) mod ending;
 mod energy;
 mod external;
 pub(crate) mod feature_change;
+mod forced_requeue;
 mod heat;
 mod het;
 pub(crate) mod hold;

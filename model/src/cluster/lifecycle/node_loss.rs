@@ -31,8 +31,20 @@ impl Cluster {
         }
     }
 
+    /// The same for a node that has not resumed in time.
+    pub(crate) fn fail_jobs_awaiting(&mut self, index: u32) {
+        for sluid in self.nodes.jobs_on(index) {
+            let is_forced = self.jobs.get(sluid).is_some_and(|job| self.requeues_after_resume(job));
+            self.end_on_other_nodes(sluid, index, is_forced);
+        }
+    }
+
     /// Ends the attempt on its other nodes, unless the job continues without the lost one (`--no-kill`).
     pub(crate) fn end_for_node_failure(&mut self, sluid: u64, index: u32) {
+        self.end_on_other_nodes(sluid, index, false);
+    }
+
+    fn end_on_other_nodes(&mut self, sluid: u64, index: u32, forces_requeue: bool) {
         let Some(job) = self.jobs.get(sluid).cloned() else { return };
         let Some(attempt) = job.live_attempt() else { return };
         if is_ending(attempt) {
@@ -54,7 +66,7 @@ impl Cluster {
             });
         }
         self.blame_node(sluid, index);
-        let requeue = job.may_requeue();
+        let requeue = job.may_requeue() || forces_requeue;
         self.end_work(sluid, Ending { requeue, ..Ending::of(EndCause::NodeFail) });
     }
 

@@ -289,3 +289,17 @@ proptest! {
         prop_assert_eq!(scene.replayed().digest(), scene.cluster.digest());
     }
 }
+
+#[test]
+fn a_job_with_no_requeue_outlasts_a_node_that_does_not_come_only_if_the_site_says_so() {
+    for (word, state) in [("requeue_on_resume_failure", "PENDING"), ("bf_continue", "NODE_FAIL")] {
+        let mut scene = asleep(&format!("SchedulerParameters={word}\n"));
+        scene.raise_level();
+        let sluid = scene.submit(changed(batch(), |spec| spec.requeue = Some(false)));
+        scene.place(sluid, &[(0, 1)]).unwrap();
+        calls_after(&mut scene, 0);
+        calls_after(&mut scene, 60);
+        advance(&mut scene, 1);
+        assert_eq!(scene.long_state(sluid), state);
+    }
+}

@@ -127,3 +127,15 @@ fn a_site_can_let_jobs_wait_for_features_and_licenses_that_it_lacks() {
     assert_eq!(sluids.map(|sluid| scene.job(sluid).state()), [JobState::Pending, JobState::Pending, JobState::Running]);
     assert!(!is_accepted(&mut scene, small(|spec| spec.request.licenses = "typo".into())));
 }
+
+#[test]
+fn a_failed_prolog_requeues_a_job_with_no_requeue_only_if_the_site_forces_it() {
+    let cases = [("ForceRequeueOnFail", true, JobState::Pending), ("ForceRequeueOnFail", false, JobState::Failed)];
+    for (flag, prolog_failed, expected) in cases.into_iter().chain([("Alloc", true, JobState::Failed)]) {
+        let mut scene = site(&format!("{CONF}PrologFlags={flag}\n"));
+        let sluid = scene.submit(small(|spec| spec.requeue = Some(false)));
+        scene.place(sluid, &[(0, 1)]).unwrap();
+        scene.refused(sluid, 0, prolog_failed);
+        assert_eq!(scene.job(sluid).state(), expected, "{flag} {prolog_failed}");
+    }
+}

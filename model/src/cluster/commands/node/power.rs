@@ -122,7 +122,7 @@ impl Cluster {
                 row.set_base(NodeBase::Down);
             });
             self.power_off(index);
-            self.fail_jobs_on(index);
+            self.fail_jobs_awaiting(index);
         }
     }
 

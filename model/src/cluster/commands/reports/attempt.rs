@@ -122,7 +122,8 @@ impl Cluster {
         }
         if let Some(job) = unlaunched {
             self.note_launch_error(report.sluid, report.node, &report.why);
-            self.end_unlaunched(&job, report.node, 0, true);
+            let again = job.may_requeue() || (report.prolog_failed && self.requeues_after_prolog(&job));
+            self.end_unlaunched(&job, report.node, 0, again, true);
         }
         if report.tombstone {
             self.set_phase(report.sluid, report.node, NodePhase::Released, &report.why);
@@ -130,13 +131,12 @@ impl Cluster {
         Ok(done())
     }
 
-    /// The node could not start the job. The job is requeued if it may be, and held, so that it
+    /// The node could not start the job. The job is requeued if it may run `again`, and held, so that it
     /// does not drain the next node too. A job with `--auto-resume` tries again instead.
-    pub(crate) fn end_unlaunched(&mut self, job: &Job, node: u32, wait_status: u32, may_hold: bool) {
+    pub(crate) fn end_unlaunched(&mut self, job: &Job, node: u32, wait_status: u32, again: bool, may_hold: bool) {
         if job.recovers() {
             self.blame_node(job.sluid(), node);
         }
-        let again = job.may_requeue();
         let no_hold =
             self.config().is_some_and(|it| it.conf.scheduler_parameters.contains_key("nohold_on_prolog_fail"));
         let hold = again && may_hold && !no_hold && !job.spec().auto_resume;
