@@ -6,7 +6,7 @@ use super::extensions::{self, Extension};
 use super::parameters::{
     ALLOW_ZERO_LICENSES, BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, IGNORE_CONSTRAINT_VALIDATION,
     IGNORE_PREFER_VALIDATION, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END, REQUEUE_ON_RESUME_FAILURE, SPEC_CORES_FIRST,
-    SUSPECT_NODES, SWITCH_AS_NODE_RANK,
+    SUSPECT_NODES, SWITCH_AS_NODE_RANK, USER_RESERVATION_DELETE,
 };
 use super::{Config, OciConf};
 
@@ -81,6 +81,7 @@ const ALL: &[LateSetting] = &[
     key("ignore_prefer_validation", 12, |config| config.has_word(&IGNORE_PREFER_VALIDATION)),
     key("requeue_on_resume_failure", 12, |config| config.has_word(&REQUEUE_ON_RESUME_FAILURE)),
     key("PrologFlags=ForceRequeueOnFail", 12, |config| config.scripts.prolog_flags.force_requeue_on_fail),
+    key("user_resv_delete", 12, |config| config.has_word(&USER_RESERVATION_DELETE)),
 ];
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {

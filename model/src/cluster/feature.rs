@@ -144,6 +144,7 @@ features! {
     ArrayTasksPreempt = 12, "Each task of an array preempts for itself, without waiting for the victims of the task before.";
     AwaitedNames = 12, "`ignore_constraint_validation`, `ignore_prefer_validation` and `allow_zero_lic` act.";
     ForcedRequeue = 12, "`requeue_on_resume_failure` and `PrologFlags=ForceRequeueOnFail` act.";
+    UserDeletesReservations = 12, "`user_resv_delete` acts.";
 }
 
 impl Feature {

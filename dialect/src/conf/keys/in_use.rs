@@ -88,6 +88,7 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "rl_refill_period",
     "rl_refill_rate",
     "rl_table_size",
+    "user_resv_delete",
 ];
 
 /// TLSParameters. `load_system_certificates` has a warning of its own.

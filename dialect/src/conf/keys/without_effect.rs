@@ -87,7 +87,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("SignalChildrenProcesses", Differs("the setting does not decide which processes of a step get a signal")),
     ("SlurmctldParameters=allow_user_triggers,disable_triggers", Differs("SlurmUser may set triggers, and no other user")),
     ("SlurmctldParameters=max_powered_nodes", Differs("any number of nodes may be powered up")),
-    ("SlurmctldParameters=user_resv_delete", Differs("users may delete only reservations with the flag `USER_DELETE`")),
     ("SlurmdParameters=contain_spank", Differs("plugins run outside of the job's namespace, unless it has `EntireStepInNS`")),
     ("SlurmdParameters=shutdown_on_reboot", Differs("the node daemon runs `RebootProgram`, and does not end")),
     ("SwitchType=cray_aries,hpe_slingshot", Differs("steps get no network id, so MPI between nodes fails where the fabric needs one")),

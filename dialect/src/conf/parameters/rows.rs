@@ -95,6 +95,8 @@ pub const IGNORE_CONSTRAINT_VALIDATION: Word = word("SchedulerParameters", "igno
 pub const IGNORE_PREFER_VALIDATION: Word = word("SchedulerParameters", "ignore_prefer_validation", Flag, "", "`--prefer` may name a feature that no node has.");
 #[rustfmt::skip]
 pub const REQUEUE_ON_RESUME_FAILURE: Word = word("SchedulerParameters", "requeue_on_resume_failure", Flag, "", "A batch job whose node does not resume in time is requeued, also with `--no-requeue`.");
+#[rustfmt::skip]
+pub const USER_RESERVATION_DELETE: Word = word("SlurmctldParameters", "user_resv_delete", Flag, "", "Each user who may run in a reservation may delete it.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -192,6 +194,7 @@ pub const ALL: &[Word] = &[
     RL_REFILL_PERIOD,
     RL_REFILL_RATE,
     RL_TABLE_SIZE,
+    USER_RESERVATION_DELETE,
     word("SlurmdParameters", "config_overrides", Flag, "", "Less hardware than configured does not drain a node."),
     word("SlurmdParameters", "muster_inlet", Sensor, "", "Where a node reads its inlet temperature.").if_wrong(Some("no temperature is read")),
     IMEX_CHANNELS,

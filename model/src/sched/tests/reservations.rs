@@ -478,6 +478,19 @@ fn with_user_delete_its_users_may_delete_it_when_no_job_needs_it() {
     assert!(!deletes(&mut scene, BOB, "bob") && deletes(&mut scene, ALICE, "alice"));
 }
 
+#[test]
+fn with_user_resv_delete_its_users_may_delete_it_without_the_flag() {
+    let mut scene = Scene::up_with(&format!("{CONF}SlurmctldParameters=user_resv_delete\n"));
+    scene.raise_level();
+    scene.reserve(PutReservation { users: None, groups: names(&[("alice", 0)]), ..on("r1", "n1") });
+    let mut deletes = |user, group: &str| {
+        let delete = DeleteReservation { name: "r1".into(), groups: vec![group.into()] };
+        matches!(scene.client(user, Body::DeleteReservation(delete)), Outcome::Done(_))
+    };
+    assert!(!deletes(BOB, "bob"));
+    assert!(deletes(ALICE, "alice"));
+}
+
 fn of_gpus(name: &str, count: u32, per_node: bool) -> PutReservation {
     let devices = Some(WantedDevices { name: "gpu".into(), r#type: String::new(), count, per_node });
     PutReservation { nodes: None, devices, ..on(name, "") }

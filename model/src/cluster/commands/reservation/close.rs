@@ -1,11 +1,13 @@
 //! `DeleteReservation`, and what the end of a reservation means for its jobs.
 
+use muster_dialect::conf::parameters::USER_RESERVATION_DELETE;
 use muster_dialect::errno;
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::{DeleteReservation, EndCause, HoldKind, Origin, ReservationFlag as Flag, ReservationRow};
 
 use crate::cluster::budget::{Budget, RECORDS_AT_ONCE_MAX};
 use crate::cluster::command_result::{CommandResult, done, is_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::changes::Event;
@@ -17,7 +19,8 @@ impl Cluster {
     pub(crate) fn delete_reservation(&mut self, origin: &Origin, command: &DeleteReservation) -> CommandResult {
         let row = self.reservations.row(&command.name).filter(|row| !row.deleted).cloned();
         let row = row.ok_or(errno::ESLURM_RESERVATION_INVALID)?;
-        if !(is_admin(origin) || has_flag(&row, Flag::UserDelete) && self.is_holder(origin, command)) {
+        let holders_may_delete = has_flag(&row, Flag::UserDelete) || self.lets_holders_delete();
+        if !(is_admin(origin) || holders_may_delete && self.is_holder(origin, command)) {
             return Err(errno::ESLURM_USER_ID_MISSING.into());
         }
         if self.jobs.of_reservation(&row.name).any(|job| !job.state().is_finished()) {
@@ -25,6 +28,11 @@ impl Cluster {
         }
         self.close_reservation(row, &mut Budget::default());
         Ok(done())
+    }
+
+    fn lets_holders_delete(&self) -> bool {
+        let is_set = self.config().is_some_and(|it| it.conf.has_word(&USER_RESERVATION_DELETE));
+        is_set && self.has(Feature::UserDeletesReservations)
     }
 
     /// Whether the caller could run a job in the reservation, with any account.
