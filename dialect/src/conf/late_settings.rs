@@ -82,6 +82,7 @@ const ALL: &[LateSetting] = &[
     key("requeue_on_resume_failure", 12, |config| config.has_word(&REQUEUE_ON_RESUME_FAILURE)),
     key("PrologFlags=ForceRequeueOnFail", 12, |config| config.scripts.prolog_flags.force_requeue_on_fail),
     key("user_resv_delete", 12, |config| config.has_word(&USER_RESERVATION_DELETE)),
+    key("ENFORCE_BINDING_GRES", 12, Config::enforces_gres_binding),
 ];
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {

@@ -145,6 +145,7 @@ features! {
     AwaitedNames = 12, "`ignore_constraint_validation`, `ignore_prefer_validation` and `allow_zero_lic` act.";
     ForcedRequeue = 12, "`requeue_on_resume_failure` and `PrologFlags=ForceRequeueOnFail` act.";
     UserDeletesReservations = 12, "`user_resv_delete` acts.";
+    EnforcedBinding = 12, "`ENFORCE_BINDING_GRES` acts.";
 }
 
 impl Feature {

@@ -3,7 +3,7 @@
 
 use muster_dialect::conf::{Config, Topologies, TopologyKind};
 use muster_dialect::tres::GresRequest;
-use muster_proto::durable::Request;
+use muster_proto::durable::{GresBinding, Request};
 
 use crate::config::Partition;
 use crate::inventory::GpuDefaults;
@@ -34,6 +34,13 @@ pub fn size_by_gpus(request: &mut Request, defaults: GpuDefaults) {
     }
     if request.mem_per_node_mib.or(request.mem_per_cpu_mib).is_none() && request.mem_per_gres_mib == 0 {
         request.mem_per_gres_mib = defaults.mem_mib;
+    }
+}
+
+/// `ENFORCE_BINDING_GRES`: a job with GPUs gets only cores near them, unless it says otherwise.
+pub fn bind_to_gpus(request: &mut Request) {
+    if request.options().gres_binding() == GresBinding::Preferred && has_gpus(request) {
+        request.options_mut().set_gres_binding(GresBinding::Enforced);
     }
 }
 

@@ -51,6 +51,7 @@ pub(super) const SELECT: &[&str] = &[
     "CR_PACK_NODES",
     "CR_SOCKET",
     "CR_SOCKET_MEMORY",
+    "ENFORCE_BINDING_GRES",
 ];
 
 /// SlurmctldParameters

@@ -82,7 +82,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("SchedulerParameters=time_min_as_soft_limit", Differs("a job ends at the limit with which it was started")),
     ("ScronParameters=explicit_scancel", Differs("`scancel` ends the job of a crontab without `--cron`")),
     ("SelectTypeParameters", Differs("only the global key takes effect: a partition with this key allocates as the cluster does")),
-    ("SelectTypeParameters=ENFORCE_BINDING_GRES", Differs("a job gets only cores near its GPUs if it has `--gres-flags=enforce-binding`")),
     ("SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ,ONE_TASK_PER_SHARING_GRES", Differs("a job has parts of one GPU on a node, which all its tasks share")),
     ("SignalChildrenProcesses", Differs("the setting does not decide which processes of a step get a signal")),
     ("SlurmctldParameters=allow_user_triggers,disable_triggers", Differs("SlurmUser may set triggers, and no other user")),

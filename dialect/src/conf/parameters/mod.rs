@@ -72,6 +72,12 @@ impl Config {
         names("ProctrackType") || names("JobAcctGatherType") || self.task_plugins.iter().any(|it| it == "task/cgroup")
     }
 
+    /// `SelectTypeParameters=ENFORCE_BINDING_GRES`
+    pub fn enforces_gres_binding(&self) -> bool {
+        let Some(Value::List(words)) = self.setting("SelectTypeParameters") else { return false };
+        words.iter().any(|word| word == "ENFORCE_BINDING_GRES")
+    }
+
     /// The number of IMEX channels. `None`: jobs get none.
     pub fn imex_channels(&self) -> Option<u32> {
         let is_on = self.plugins("SwitchType").iter().any(|name| name == "nvidia_imex");

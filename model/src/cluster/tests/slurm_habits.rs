@@ -139,3 +139,18 @@ fn a_failed_prolog_requeues_a_job_with_no_requeue_only_if_the_site_forces_it() {
         assert_eq!(scene.job(sluid).state(), expected, "{flag} {prolog_failed}");
     }
 }
+
+#[test]
+fn enforce_binding_is_the_default_of_jobs_with_gpus_if_the_site_says_so() {
+    use muster_proto::durable::GresBinding::{Disabled, Enforced, Preferred};
+    let mut scene = site(&CONF.replace("CR_Core_Memory", "CR_Core_Memory,ENFORCE_BINDING_GRES"));
+    for (gres, asked, expected) in
+        [("gres:gpu:1", Preferred, Enforced), ("gres:gpu:1", Disabled, Disabled), ("", Preferred, Preferred)]
+    {
+        let sluid = scene.submit(small(|spec| {
+            spec.request.tres_per_node = gres.into();
+            spec.request.options_mut().set_gres_binding(asked);
+        }));
+        assert_eq!(scene.job(sluid).request().options().gres_binding(), expected);
+    }
+}
