@@ -134,6 +134,7 @@ impl Parts {
             gres: self.gres,
             cgroup: self.cgroup,
             oci: None,
+            has_later_settings: false,
             extensions: Vec::new(),
             topology: self.topology,
             fence: self.fence,

@@ -171,6 +171,8 @@ pub struct Config {
     pub extensions: Vec<super::extensions::ExtensionFile>,
     pub topology: TopologyConf,
     pub fence: FenceConf,
+    /// The files have a setting of Slurm 26.11, which older versions of Muster refuse.
+    pub has_later_settings: bool,
 
     /// Index into `nodes`, by name.
     pub(super) node_index: BTreeMap<String, u32>,

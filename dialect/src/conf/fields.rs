@@ -6,6 +6,7 @@ use super::auth::AUTH_SLURM;
 use super::diagnostics::{Findings, NOT_ACTED_ON, NOT_ENFORCED, Place};
 use super::extensions::plugin_names;
 use super::keys::{self, Key, Support};
+use super::later;
 use super::lexer::Pair;
 use super::obsolete;
 use super::spelling;
@@ -49,7 +50,11 @@ impl Fields {
         if pair.value.is_empty() && !takes_empty(key) {
             return findings.error(pair.value_at, format!("{} has no value", key.name));
         }
-        let (value, remarks) = key.kind.parse(key.name, &pair.value);
+        let known_words = later::take_words(pair, findings);
+        if known_words.as_deref() == Some("") {
+            return;
+        }
+        let (value, remarks) = key.kind.parse(key.name, known_words.as_deref().unwrap_or(&pair.value));
         for remark in remarks {
             match remark {
                 // Sites have their own plug-ins, and those of older versions.
@@ -223,6 +228,9 @@ fn is_none_plugin(value: &Value) -> bool {
 const UNKNOWN: &str = "Parsing error at unrecognized key";
 
 fn report_unknown(line: &str, pair: &Pair, table: &'static [Key], findings: &mut Findings) {
+    if later::report_key(pair, findings) {
+        return;
+    }
     if findings.is_full() {
         return findings.error(pair.key_at, UNKNOWN);
     }
@@ -238,6 +246,9 @@ fn report_unknown(line: &str, pair: &Pair, table: &'static [Key], findings: &mut
 
 /// Reports an unknown key.
 pub(super) fn report_unknown_global(pair: &Pair, findings: &mut Findings) {
+    if later::report_key(pair, findings) {
+        return;
+    }
     if findings.is_full() {
         return findings.error(pair.key_at, UNKNOWN);
     }

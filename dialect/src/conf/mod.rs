@@ -42,6 +42,7 @@ mod include;
 mod job_container;
 mod keys;
 pub mod late_settings;
+mod later;
 mod lexer;
 pub mod logging;
 mod membership;
@@ -254,6 +255,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
         config.report_unknown_topology_keys(findings);
         power::settle(&mut config, |key| places.of_setting(key), findings);
     }
+    config.has_later_settings = findings.has_later_settings;
     config
 }
 

@@ -146,6 +146,7 @@ features! {
     ForcedRequeue = 12, "`requeue_on_resume_failure` and `PrologFlags=ForceRequeueOnFail` act.";
     UserDeletesReservations = 12, "`user_resv_delete` acts.";
     EnforcedBinding = 12, "`ENFORCE_BINDING_GRES` acts.";
+    LaterSettings = 12, "The files may have the settings of Slurm 26.11.";
 }
 
 impl Feature {
