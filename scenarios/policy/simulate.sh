@@ -19,5 +19,10 @@ run muster simulate jobs --with 'sacctmgr modify account nosuch set grpjobs=2'
 expect 1 $RC "exit code"
 expect_part 'sacctmgr modify account nosuch set grpjobs=2' "$ERR"
 
+printf '%s\n' 'start_s;end_s;node' '1.200;4.800;n[1-8]' >faults
+must muster simulate --faults faults
+expect_part '8 faults' "$OUT" "a host list"
+expect_part 'warning: faults: line 2: start_s "1.200" is ambiguous' "$ERR" "a number with two meanings"
+
 sed -i 's/|1$/|99999/' jobs
 expect_part ', 0.0 % used' "$(muster simulate jobs)" "no job fits"

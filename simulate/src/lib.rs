@@ -15,9 +15,11 @@ mod figures;
 mod page;
 mod run;
 mod setting;
+mod sheet;
 mod submission;
 mod table;
 mod trace;
+mod warnings;
 
 pub use cluster::VirtualCluster;
 pub use faults::{FaultReport, FaultTrace, FaultTraceError, Workload, replay_faults};

@@ -10,7 +10,7 @@ use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_simulate::{Progress, Report, Setting, Trace, page, simulate_all, table};
 
 use super::command_line::{Arguments, JSON, Subcommand, valued};
-use super::{power, print, told};
+use super::{REPORTER, power, print, told};
 use crate::commands::sacctmgr::rehearse;
 use crate::connect::Site;
 
@@ -118,6 +118,13 @@ fn setting(site: &Site, trace: &Trace, asked: &Asked, changes: &str) -> Result<S
     setting = asked.accounts.iter().copied().try_fold(setting, manage)?;
     setting.add_accounts(trace).map_err(|error| error.to_string())?;
     Setting::sacctmgr_commands(changes).try_fold(setting, manage)
+}
+
+/// Warnings go to standard error, so that a reader of the JSON sees them too.
+pub(super) fn warn(path: &str, warnings: &[String]) {
+    for warning in warnings {
+        REPORTER.info(&format!("warning: {path}: {warning}"));
+    }
 }
 
 pub(super) fn text_of(path: &str) -> Result<String, String> {

@@ -3,7 +3,7 @@
 use muster_simulate::{FaultTrace, Workload, replay_faults};
 
 use super::command_line::{Arguments, JSON, Subcommand, valued};
-use super::simulate::{text_of, with_progress};
+use super::simulate::{text_of, warn, with_progress};
 use super::{print, told};
 
 /// Nodes of the simulated cluster. Each small job is simulated, so the time grows with their number.
@@ -37,6 +37,7 @@ fn run(arguments: &Arguments<'_>) -> u8 {
 fn answer(arguments: &Arguments<'_>) -> Result<String, String> {
     let path = arguments.value("faults").unwrap_or_default();
     let trace = FaultTrace::read(&text_of(path)?).map_err(|error| format!("{path}: {error}"))?;
+    warn(path, &trace.warnings);
     if trace.nodes > NODES_MAX {
         return Err(format!("{path} names {} nodes, and at most {NODES_MAX} can be simulated", trace.nodes));
     }
