@@ -19,6 +19,10 @@ run muster simulate jobs --with 'sacctmgr modify account nosuch set grpjobs=2'
 expect 1 $RC "exit code"
 expect_part 'sacctmgr modify account nosuch set grpjobs=2' "$ERR"
 
+echo 'alice|pa|2026-12-01T10:00:00|soon|1' >>jobs
+must muster simulate jobs --json
+expect_part 'warning: jobs: line 6: ElapsedRaw "soon" is not a duration' "$ERR" "a value that cannot be read"
+
 printf '%s\n' 'start_s;end_s;node' '1.200;4.800;n[1-8]' >faults
 must muster simulate --faults faults
 expect_part '8 faults' "$OUT" "a host list"

@@ -15,7 +15,7 @@ const USERS_AT_ONCE: usize = 1_000;
 
 /// Account and user of a job. A trace need not name them.
 pub(crate) fn owner(job: &TraceJob) -> (String, String) {
-    let or = |name: &str, default: &str| if name.is_empty() { default.to_owned() } else { name.to_lowercase() };
+    let or = |name: &str, default: &str| if name.is_empty() { default.to_owned() } else { name.to_owned() };
     (or(&job.account, ROOT), or(&job.user, "nobody"))
 }
 
@@ -41,7 +41,7 @@ pub(crate) fn missing(trace: &Trace, known: &Accounting) -> Vec<Change> {
 
 /// The root account allows all QOS of the trace.
 fn missing_qos(trace: &Trace, known: &Accounting) -> Vec<Change> {
-    let used: BTreeSet<String> = trace.jobs.iter().map(|job| job.qos.to_lowercase()).collect();
+    let used: BTreeSet<String> = trace.jobs.iter().map(|job| job.qos.clone()).collect();
     let add: Vec<String> = used.into_iter().filter(|name| !name.is_empty()).collect();
     let names = add.iter().filter(|name| !known.qos.contains_key(*name)).cloned().collect();
     let qos = Some(NameChanges { add, ..NameChanges::default() });

@@ -27,5 +27,6 @@ pub use figures::{Figures, Group, Power, Report, Waits};
 pub use page::page;
 pub use run::{JobRun, Progress, Runs, simulate, simulate_all};
 pub use setting::{Setting, SettingError};
+pub use submission::unmatched_names;
 pub use table::table;
-pub use trace::{Trace, TraceError, TraceJob};
+pub use trace::{Trace, TraceError, TraceGres, TraceJob, TraceMemory};

@@ -1,15 +1,25 @@
 //! The Standard Workload Format of the Parallel Workloads Archive: 18 numbers in each line, and -1 for what is not known.
 
 use super::{TraceError, TraceJob, lines};
+use crate::warnings::Warnings;
 
 /// Some archives have columns of their own behind these.
 const FIELDS: usize = 18;
+/// Fields that would change the waits, by their number. The archives mean different things by them.
+const NOT_SIMULATED: [(usize, &str); 3] =
+    [(10, "the requested memory"), (16, "the partition"), (17, "the preceding job")];
 
-pub(super) fn read(text: &str) -> Result<(Vec<TraceJob>, usize), TraceError> {
+pub(super) fn read(text: &str, warnings: &mut Warnings) -> Result<(Vec<TraceJob>, usize), TraceError> {
     let (mut jobs, mut left_out) = (Vec::new(), 0);
     for (at, line) in lines(text).filter(|(_, line)| !line.trim_start().starts_with(';')) {
         let number = |word: &str| word.parse().map_err(|_| TraceError::Line(at, format!("{word:?} is no number")));
-        match job(&line.split_whitespace().take(FIELDS).map(number).collect::<Result<Vec<_>, _>>()?) {
+        let fields: Vec<f64> = line.split_whitespace().take(FIELDS).map(number).collect::<Result<_, _>>()?;
+        for (field, name) in NOT_SIMULATED {
+            if let Some(value) = fields.get(field - 1).filter(|value| **value > 0.0) {
+                warnings.add(at, name, &value.to_string(), "is not simulated");
+            }
+        }
+        match job(&fields) {
             Some(job) => jobs.push(job),
             None => left_out += 1,
         }
@@ -42,6 +52,12 @@ mod tests {
     fn a_word_among_the_numbers_is_named() {
         let error = Trace::read("; short | long\n1 0 -1 60 x 8\n", &TimeZone::UTC).unwrap_err();
         assert_eq!(error.to_string(), "line 2: \"x\" is no number");
+    }
+
+    #[test]
+    fn a_field_that_is_not_simulated_is_named() {
+        let trace = Trace::read("1 0 -1 60 8 -1 -1 8 600 2048\n", &TimeZone::UTC).unwrap();
+        assert_eq!(trace.warnings, ["line 1: the requested memory \"2048\" is not simulated"]);
     }
 
     #[test]

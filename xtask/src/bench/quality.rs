@@ -113,7 +113,7 @@ fn made(cpus: u32, width: Width) -> Trace {
     let stretch = 0.85 * YEAR_S * f64::from(cpus) / work;
     jobs.iter_mut().for_each(|job| job.run_s = (f64::from(job.run_s) * stretch).max(1.0) as u32);
     jobs.sort_by_key(|job| job.submit_s);
-    Trace { jobs, left_out: 0 }
+    Trace { jobs, ..Trace::default() }
 }
 
 fn print(name: &str, trace: &Trace, setting: &Setting, runs: Vec<Option<JobRun>>) -> Result<()> {

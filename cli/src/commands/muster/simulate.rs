@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use muster_channel::{OddBytes, read_text, time_zone};
 use muster_proto::durable::{ConfigFile, ConfigFiles};
-use muster_simulate::{Progress, Report, Setting, Trace, page, simulate_all, table};
+use muster_simulate::{Progress, Report, Setting, Trace, page, simulate_all, table, unmatched_names};
 
 use super::command_line::{Arguments, JSON, Subcommand, valued};
 use super::{REPORTER, power, print, told};
@@ -83,9 +83,11 @@ fn read<'a>(arguments: &Arguments<'a>) -> Result<Asked<'a>, String> {
 fn answer(asked: &Asked, json: bool) -> Result<String, String> {
     let trace =
         Trace::read(&text_of(asked.trace)?, &time_zone()).map_err(|error| format!("{}: {error}", asked.trace))?;
+    warn(asked.trace, &trace.warnings);
     let site = asked.conf.map_or_else(Site::read_all, Site::read_all_from).map_err(|error| error.to_string())?;
     let settings = asked.changes.iter().map(|changes| setting(&site, &trace, asked, changes));
     let settings = settings.collect::<Result<Vec<_>, _>>()?;
+    warn(asked.trace, &unmatched_names(&trace, &settings));
     let runs =
         with_progress(settings.len() * trace.jobs.len(), "jobs", |progress| simulate_all(&settings, &trace, progress));
     let report = Report::new(&trace, &settings, &runs);
