@@ -4,6 +4,8 @@
 //! ClusterName=beta Controllers=b1(10.0.1.1),b2(10.0.1.2),b3(10.0.1.3) Port=6817 Authority=MIIB… Web=https://beta.example.org
 //! ```
 
+use core::net::Ipv6Addr;
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use super::choices::ControlHost;
@@ -47,6 +49,32 @@ pub struct ListedCluster {
 /// The first error, with its line.
 pub fn parse(text: &str) -> Result<Vec<ListedCluster>, String> {
     Ok(read(text)?.into_iter().map(|(cluster, _)| cluster).collect())
+}
+
+/// The check of a new version. [`parse`] accepts more, so that a stored file with a bad port still gives its clusters.
+///
+/// # Errors
+/// As [`parse`], or a controller has a port that cannot be used.
+pub fn check(text: &str) -> Result<(), String> {
+    for (cluster, lines) in read(text)? {
+        let mut parts = cluster.controllers.iter().flat_map(|host| [&host.name, &host.addr]);
+        if let Some(part) = parts.find(|part| part.contains(':') && !is_ipv6(part)) {
+            return Err(format!("{}:{}: {}", CLUSTERS.name, lines.start(), unusable_port(part)));
+        }
+    }
+    Ok(())
+}
+
+/// Splits `HOST` or `HOST:PORT`. An address of IPv6 needs brackets before a port.
+pub fn host_and_port(text: &str) -> Option<(&str, Option<u16>)> {
+    let (host, port) = match text.rsplit_once(':') {
+        Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
+            (host, Some(port.parse().ok().filter(|it| *it != 0)?))
+        }
+        _ => (text, None),
+    };
+    let host = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(host);
+    if host.is_empty() { None } else { Some((host, port)) }
 }
 
 /// The file without the cluster `name`, and with `added` at its end. Comments on other lines stay.
@@ -136,12 +164,11 @@ fn cluster(pairs: &[Pair], findings: &mut Findings) -> Result<ListedCluster, Str
     if !is_valid_name(&name) {
         return Err(format!("\"{name}\" cannot be the name of a cluster"));
     }
-    let host = |item| control_host(item).ok_or(format!("Controllers: {item} is not a host or host(address)"));
-    let controllers: Vec<ControlHost> = items("Controllers").map(host).collect::<Result<_, _>>()?;
+    let port = fields.number("Port").and_then(|port| u16::try_from(port).ok());
+    let (controllers, port) = controllers(&Vec::from_iter(items("Controllers")), port)?;
     if controllers.is_empty() {
         return Err(format!("cluster {name} needs Controllers"));
     }
-    let port = fields.number("Port").and_then(|port| u16::try_from(port).ok()).unwrap_or(PORT_DEFAULT);
     if port == 0 {
         return Err("Port must be from 1 to 65535".to_owned());
     }
@@ -155,6 +182,47 @@ fn cluster(pairs: &[Pair], findings: &mut Findings) -> Result<ListedCluster, Str
         return Err("Web must begin with https:// or http://".to_owned());
     }
     Ok(ListedCluster { name, controllers, port, authorities, web })
+}
+
+/// The controllers, and the port that they share. If the ports disagree, the items stay whole, and [`check`] objects.
+fn controllers(items: &[&str], port: Option<u16>) -> Result<(Vec<ControlHost>, u16), String> {
+    let usual = port.unwrap_or(PORT_DEFAULT);
+    let mut ports = BTreeSet::from_iter(port);
+    let mut hosts = Vec::new();
+    for item in items {
+        let (host, own) = without_port(item).unwrap_or_else(|| ((*item).to_owned(), None));
+        hosts.push(control_host(&host).ok_or(format!("Controllers: {item} is not a host or host(address)"))?);
+        ports.insert(own.unwrap_or(usual));
+    }
+    if ports.len() <= 1 {
+        return Ok((hosts, ports.pop_first().unwrap_or(usual)));
+    }
+    let as_written = items.iter().map(|item| control_host(item).ok_or_else(|| unusable_port(item)));
+    Ok((as_written.collect::<Result<_, _>>()?, usual))
+}
+
+/// Takes the port out of `host:port`, `name(address:port)` or `name(address):port`.
+fn without_port(item: &str) -> Option<(String, Option<u16>)> {
+    let Some((name, rest)) = item.split_once('(') else {
+        return host_and_port(item).map(|(host, port)| (host.to_owned(), port));
+    };
+    let (inside, behind) = rest.split_once(')')?;
+    let (address, port) = match behind {
+        "" => host_and_port(inside)?,
+        _ => (inside, Some(behind.strip_prefix(':')?.parse().ok()?)),
+    };
+    Some((format!("{name}({address})"), port))
+}
+
+/// A link-local address has its interface behind `%`.
+fn is_ipv6(text: &str) -> bool {
+    text.split('%').next().is_some_and(|address| address.parse::<Ipv6Addr>().is_ok())
+}
+
+fn unusable_port(item: &str) -> String {
+    format!(
+        "Controllers: the port of {item} cannot be used: all controllers have one port, so give it once, with Port="
+    )
 }
 
 const fn key(name: &'static str, kind: Kind) -> Key {
@@ -185,6 +253,45 @@ mod tests {
         assert_eq!(replace(FILE, "beta", Some(&new)).unwrap(), format!("{rest}{line}"));
         let cut = ListedCluster { web: "https://b/#x".into(), ..new };
         assert!(replace(FILE, "beta", Some(&cut)).unwrap_err().contains("cannot hold"));
+    }
+
+    #[test]
+    fn a_port_is_told_from_the_parts_of_an_address() {
+        for (text, meant) in [
+            ("b1", Some(("b1", None))),
+            ("b1:7000", Some(("b1", Some(7000)))),
+            ("fd00::1", Some(("fd00::1", None))),
+            ("[fd00::1]:7000", Some(("fd00::1", Some(7000)))),
+            ("b1:x", None),
+            (":7000", None),
+        ] {
+            assert_eq!(host_and_port(text), meant, "{text}");
+        }
+    }
+
+    #[test]
+    fn controllers_may_have_their_port_as_the_list_of_clusters_prints_it() {
+        for (keys, controllers, port) in [
+            ("127.0.1.1:7817,127.0.1.2:7817", "127.0.1.1,127.0.1.2", 7817),
+            ("a:7817,b Port=7817", "a,b", 7817),
+            ("[fd00::1]:7817", "fd00::1", 7817),
+            ("a(10.0.0.1:7817),b([fd00::2]:7817),c(fd00::3):7817", "a(10.0.0.1),b(fd00::2),c(fd00::3)", 7817),
+            ("fd00::1:7817,a([fd00::2]),fe80::1%eth0", "fd00::1:7817,a(fd00::2),fe80::1%eth0", 6817),
+        ] {
+            let text = format!("ClusterName=x Controllers={keys}");
+            let cluster = parse(&text).unwrap().remove(0);
+            assert_eq!((cluster.controllers_text().as_str(), cluster.port), (controllers, port));
+            assert_eq!(check(&text), Ok(()));
+        }
+    }
+
+    #[test]
+    fn a_port_that_cannot_be_used_is_refused_only_in_a_new_version() {
+        for keys in ["a:1,b:2", "a:1,b", "a:1 Port=2", "a:x", "a:0", "a:70000", "a:1(b)", "fd00::1:17817"] {
+            let text = format!("ClusterName=x Controllers=a\nClusterName=y Controllers={keys}");
+            assert_eq!(parse(&text).map(|all| all.len()), Ok(2), "{keys}");
+            assert!(check(&text).unwrap_err().starts_with("clusters.conf:2: Controllers: the port of "), "{keys}");
+        }
     }
 
     #[test]

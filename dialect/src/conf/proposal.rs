@@ -54,7 +54,7 @@ fn check_file(file: &ExtensionFile, check_script: CheckScript) -> Result<(), Str
         it if it.name.ends_with(".lua") => check_script(file),
         it if *it == BUFFER_CONF => BufferConf::parse(&file.path, &file.text).map(drop),
         it if *it == JOB_CONTAINER => JobContainerFile::parse(&file.text).map(drop),
-        it if *it == CLUSTERS => super::clusters::parse(&file.text).map(drop),
+        it if *it == CLUSTERS => super::clusters::check(&file.text),
         it if *it == FEATURE_HELPERS => FeatureHelpers::parse(file).map(drop),
         _ => Ok(()),
     }

@@ -3,7 +3,7 @@
 use futures::future::join_all;
 use muster_channel::tls::authorities_in;
 use muster_dialect::conf::ControlHost;
-use muster_dialect::conf::clusters::{self, ListedCluster, PORT_DEFAULT};
+use muster_dialect::conf::clusters::{self, ListedCluster, PORT_DEFAULT, host_and_port};
 use muster_proto::wire::{ConfigText, CreateWebToken, ShowConfig, reply, request};
 
 use super::cluster_definitions::{compare, diff, sync};
@@ -104,18 +104,7 @@ fn first_entry(site: &Site, arguments: &Arguments<'_>) -> Result<ListedCluster, 
         host_and_port(arguments.operands[1]).ok_or(format!("{} is not HOST or HOST:PORT", arguments.operands[1]))?;
     let authorities = arguments.value("authority").map(read_authorities).transpose()?.unwrap_or_default();
     let controllers = vec![ControlHost { name: host.to_owned(), addr: host.to_owned() }];
-    Ok(ListedCluster { name, controllers, port, authorities, web: String::new() })
-}
-
-/// An address of IPv6 needs brackets before a port.
-fn host_and_port(text: &str) -> Option<(&str, u16)> {
-    let (host, port) = match text.rsplit_once(':') {
-        Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
-            (host, port.parse().ok().filter(|it| *it != 0)?)
-        }
-        _ => (text, PORT_DEFAULT),
-    };
-    (!host.is_empty()).then_some((host.trim_matches(['[', ']']), port))
+    Ok(ListedCluster { name, controllers, port: port.unwrap_or(PORT_DEFAULT), authorities, web: String::new() })
 }
 
 fn read_authorities(path: &str) -> Result<Vec<String>, String> {
@@ -176,23 +165,4 @@ fn store(reach: &Reach, name: &str, entry: Option<&ListedCluster>) -> Result<(),
         written.map_err(|why| format!("the list is in force, but this host's file still lacks the change: {why}"))?;
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_port_is_told_from_the_parts_of_an_address() {
-        for (text, meant) in [
-            ("b1", Some(("b1", 6817))),
-            ("b1:7000", Some(("b1", 7000))),
-            ("fd00::1", Some(("fd00::1", 6817))),
-            ("[fd00::1]:7000", Some(("fd00::1", 7000))),
-            ("b1:x", None),
-            (":7000", None),
-        ] {
-            assert_eq!(host_and_port(text), meant, "{text}");
-        }
-    }
 }
