@@ -11,6 +11,14 @@ expect_match "ran .*code 0" "$(at_terminal 'set -m; srun -Q echo ran & wait $!; 
 expect "31 97 code 3" "$(at_terminal 'stty rows 31 cols 97; srun -Q --pty sh -c "stty size; exit 3" 2>err; echo code $?')"
 end_step
 
+# Only task 0 of the step has the terminal. The shells of the others find no input, so `exit` ends the step.
+for tasks in -n4 '-N2 -n4' '-n2 : -n2'; do
+  echo 'exit 3' >keys &
+  expect_match ".*code 3" "$(at_terminal "timeout --foreground 40 srun -Q --pty $tasks sh 2>err; echo code \$?")" "exit with $tasks"
+done
+expect 0 "$(at_terminal 'srun -Q --pty -N2 -n4 printenv SLURM_PROCID 2>err')" "the output of the other tasks is dropped"
+expect "srun: error: --error/--input/--output are incompatible with --pty" "$(at_terminal 'srun --pty -n2 --input=1 sh')"
+
 start_step() {
   rm -f out
   # A shell would catch SIGINT, and the SIGKILL that follows could end it first.

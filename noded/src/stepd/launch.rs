@@ -12,7 +12,7 @@ use tokio::task::JoinSet;
 
 use super::plan::{Plan, Program, TaskPlan};
 use super::state::StepState;
-use super::stdio::files::{Files, PipeEnds};
+use super::stdio::files::{self, Files, PipeEnds};
 use super::stdio::terminal;
 use super::task::child::{self, TaskContext};
 use super::task::error_file::ErrorFile;
@@ -128,8 +128,9 @@ async fn start_task(
     let of_job = |e: io::Error| StartFailure::of_job(EXIT_CODE_1, format!("no descriptors for a task: {e}"));
     let plan = context.plan;
     let (streams, ends) = match plan.pty {
-        Some(size) if task.local == 0 => terminal::make(size, &plan.user),
-        _ => files.of_task(task.global),
+        Some(size) if plan.has_terminal(task) => terminal::make(size, &plan.user),
+        Some(_) => files::unconnected(),
+        None => files.of_task(task.global),
     }
     .map_err(of_job)?;
     // A task that cannot fail before exec sends no report, and the next one need not wait for it.

@@ -147,6 +147,11 @@ impl Plan {
             title: title(launch.step, facts.job_id),
         }))
     }
+
+    /// With `--pty`, only task 0 of the whole step has the terminal, however many nodes and components there are.
+    pub(crate) fn has_terminal(&self, task: &TaskPlan) -> bool {
+        self.pty.is_some() && task.global == 0
+    }
 }
 
 /// All components of a heterogeneous step have the same.

@@ -113,6 +113,11 @@ impl<'a> Files<'a> {
     }
 }
 
+/// `/dev/null` for all three.
+pub(crate) fn unconnected() -> io::Result<(TaskStreams, PipeEnds)> {
+    Ok((TaskStreams { stdin: null()?, stdout: null()?, stderr: null()? }, PipeEnds::default()))
+}
+
 fn null() -> io::Result<Descriptor> {
     let null = OpenOptions::new().read(true).write(true).open("/dev/null")?;
     Ok(Descriptor::Made(null.into()))

@@ -61,7 +61,7 @@ pub(crate) fn spawn(
     reporter: Option<&Reporter>,
 ) -> nix::Result<Pid> {
     // A process that leads a group cannot start a session.
-    fork_child(!has_terminal(context.plan, task), || become_task(context, task, streams, reporter))
+    fork_child(!context.plan.has_terminal(task), || become_task(context, task, streams, reporter))
 }
 
 /// Starts the epilog of a task, with `/dev/null` for input and output.
@@ -130,7 +130,7 @@ pub(crate) fn fork_child(leads_group: bool, work: impl FnOnce() -> i32) -> nix::
 
 fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams, reporter: Option<&Reporter>) -> i32 {
     let plan = context.plan;
-    let session = if has_terminal(plan, task) { own_terminal(&streams.stdin) } else { Ok(()) };
+    let session = if plan.has_terminal(task) { own_terminal(&streams.stdin) } else { Ok(()) };
     let placed = session.and_then(|()| opening::place_made(streams).map_err(errno));
     let pmi = context.mpi.inherit(task.local);
     let labels = context.labels.as_ref().map(Labels::descriptor);
@@ -226,10 +226,6 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
 fn fail(why: &str) -> i32 {
     notice::print(&(notice::prefix() + why));
     LAUNCH_FAILED
-}
-
-fn has_terminal(plan: &Plan, task: &TaskPlan) -> bool {
-    plan.pty.is_some() && task.local == 0
 }
 
 fn reset_signals() {
