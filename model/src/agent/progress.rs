@@ -9,6 +9,9 @@ use super::{Action, Agent, AttemptKey, Phase, StepKey, StepRow};
 /// Slurm's number of the extern step.
 pub(super) const EXTERN: u32 = 0xffff_fffc;
 pub(super) const BATCH: u32 = 0xffff_fffb;
+/// The error of a batch step that did not get the environment of a login. Supervisors and daemons of different versions
+/// compare it, so it must not change.
+pub const LOGIN_FAILED: &str = "user env retrieval failed";
 
 impl Agent {
     pub(super) fn on_prolog_ended(
@@ -91,6 +94,7 @@ impl Agent {
         if known.exit.is_some() {
             return;
         }
+        let has_login_failed = step.step == BATCH && exit.error == LOGIN_FAILED;
         known.exit = Some(StepExit { timed_out: known.timed_out, ..exit });
         row.unproven |= !empty;
         let ending = row.phase() == Phase::Ending;
@@ -100,21 +104,24 @@ impl Agent {
         if void {
             return self.on_ended_by_lease(key, now, out);
         }
-        if last && !row.unproven && !has_epilog {
+        let releases = last && !row.unproven && !has_epilog;
+        if releases {
             row.set_phase(Phase::Released);
-            let report = self.released_by_exit(step);
-            let report = self.add_report(key, report);
-            out.push(self.journal_attempt(key));
-            return out.push(report);
         }
-        let report = self.step_exit(step);
-        let report = self.add_report(key, report);
-        if last && ending {
+        let mut reports = Vec::new();
+        // The exit alone would end the job. After a refusal it is requeued and held, and the node is not drained.
+        if has_login_failed {
+            let refusal = self.not_launched(key, LOGIN_FAILED);
+            reports.push(self.add_report(key, refusal));
+        }
+        let report = if releases { self.released_by_exit(step) } else { self.step_exit(step) };
+        reports.push(self.add_report(key, report));
+        if last && ending && !releases {
             self.begin_emptying(key, out);
         } else {
             out.push(self.journal_attempt(key));
         }
-        out.push(report);
+        out.extend(reports);
     }
 
     /// A step was killed because the lease ended. Its status is not reported: the release tells

@@ -114,6 +114,13 @@ impl Agent {
         Body::Refused(RecordRefused { sluid, attempt, node, epoch, why, tombstone: true, prolog_failed })
     }
 
+    /// A refusal of an attempt that was prepared. Its release is reported later, as usual.
+    pub(super) fn not_launched(&self, key: AttemptKey, why: &str) -> Body {
+        let (node, epoch) = self.here();
+        let (sluid, attempt, why) = (key.sluid, key.attempt, why.to_owned());
+        Body::Refused(RecordRefused { sluid, attempt, node, epoch, why, tombstone: false, prolog_failed: false })
+    }
+
     pub(super) fn step_started(&self, step: StepKey) -> Body {
         let (node, epoch) = self.here();
         let AttemptKey { sluid, attempt } = step.attempt;

@@ -5,10 +5,12 @@ use std::path::Path;
 use std::rc::Rc;
 
 use muster_dialect::errno::{ESLURMD_EXECVE_FAILED, SLURM_ERROR};
+use muster_model::agent::LOGIN_FAILED;
 use muster_model::cluster::PLUGIN_FAILED;
 use muster_proto::wire::LaunchStep;
 use muster_spank::{Callback, Failure};
 use tokio::task::JoinSet;
+use tokio::time::{Duration, timeout};
 
 use super::plan::{Plan, Program, TaskPlan};
 use super::state::StepState;
@@ -17,12 +19,15 @@ use super::stdio::terminal;
 use super::task::child::{self, TaskContext};
 use super::task::error_file::ErrorFile;
 use super::task::plugins::{PluginError, take_messages};
-use super::task::start_report::{self, Report};
+use super::task::start_report::{self, Report, Reports};
 use super::tasks::Task;
 use super::{debugger, mpi, narration};
 use crate::host::{launch_error, shortage};
 use crate::spool::script;
 use crate::step_protocol::messages::EXIT_CODE_1;
+
+/// How long the profile of a login may run, seconds. Slurm waits as long.
+const LOGIN_S_MAX: u32 = 120;
 
 /// Why a step has no tasks, or not all of them.
 pub(super) struct StartFailure {
@@ -134,7 +139,7 @@ async fn start_task(
     }
     .map_err(of_job)?;
     // A task that cannot fail before exec sends no report, and the next one need not wait for it.
-    let sends_report = streams.have_named_file() || matches!(plan.program, Program::ByTask(..));
+    let sends_report = plan.login.is_some() || streams.have_named_file() || matches!(plan.program, Program::ByTask(..));
     let (reporter, reports) = sends_report.then(start_report::pair).transpose().map_err(of_job)?.unzip();
     state.plugins.before_fork().map_err(of_job)?;
     let forked = shortage::retry(shortage::START_WAIT_MAX, || match state.is_ending.get() {
@@ -165,19 +170,37 @@ async fn start_task(
         used: Default::default(),
     });
     state.plugins.after_fork(task.local, pid.as_raw()).map_err(|e| StartFailure::of_plugin(state, plan, &e))?;
-    match reports {
-        None => {}
-        Some(reports) => match reports.next().await {
-            Report::Refused(wait_status, why) => return Err(StartFailure::of_job(wait_status, why)),
-            Report::Ready(Some(handle)) => {
-                state.set_error_file(ErrorFile { handle, user: plan.user.clone() });
-            }
-            Report::Ready(None) | Report::Died => {}
-        },
+    if let Some(reports) = reports {
+        until_ready(state, plan, &reports).await?;
     }
     debugger::until_stopped(state).await;
     state.on_task_started();
     Ok(())
+}
+
+/// Returns when the task has the variables of its login and has opened its files, or has died.
+async fn until_ready(state: &StepState, plan: &Plan, reports: &Reports) -> Result<(), StartFailure> {
+    if plan.login.is_some() {
+        until_logged_in(state, reports).await?;
+    }
+    match reports.next().await {
+        Report::Refused(wait_status, why) => return Err(StartFailure::of_job(wait_status, why)),
+        Report::Ready(Some(handle)) => state.set_error_file(ErrorFile { handle, user: plan.user.clone() }),
+        Report::Ready(None) | Report::Died => {}
+    }
+    Ok(())
+}
+
+/// The time for which the job is suspended does not count.
+async fn until_logged_in(state: &StepState, reports: &Reports) -> Result<(), StartFailure> {
+    for _ in 0..LOGIN_S_MAX {
+        match timeout(Duration::from_secs(1), reports.next()).await {
+            Ok(Report::Refused(wait_status, why)) => return Err(StartFailure::of_job(wait_status, why)),
+            Ok(Report::Ready(_) | Report::Died) => return Ok(()),
+            Err(_) => state.until_resumed().await,
+        }
+    }
+    Err(StartFailure::of_job(EXIT_CODE_1, LOGIN_FAILED))
 }
 
 fn connect(state: &StepState, task: u32, ends: PipeEnds, readers: &mut JoinSet<()>) {

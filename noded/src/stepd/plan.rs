@@ -16,7 +16,7 @@ use muster_dialect::pattern;
 use muster_dialect::raw;
 use muster_dialect::step::StepId;
 use muster_model::cluster::TASKS_ON_NODE_MAX;
-use muster_proto::durable::{RLimit, StepSpec};
+use muster_proto::durable::{JobSpec, RLimit, StepSpec};
 use muster_proto::wire::LaunchStep;
 
 use crate::step_protocol::messages::Launch;
@@ -52,8 +52,8 @@ pub(crate) struct Plan {
     pub(crate) task_epilog: String,
     pub(crate) environment: Environment,
     pub(crate) gpus: StepGpus,
-    /// The variables of a login are added.
-    pub(crate) login: bool,
+    /// The login whose variables are added.
+    pub(crate) login: Option<Login>,
     pub(crate) program: Program,
     pub(crate) tasks: Vec<TaskPlan>,
     pub(crate) names: StreamNames,
@@ -61,6 +61,20 @@ pub(crate) struct Plan {
     pub(crate) label_width: Option<usize>,
     /// `JOB 12` or `STEP 12.0`.
     pub(crate) title: String,
+}
+
+/// The account of the job's user, as the leader resolved it.
+pub(crate) struct Login {
+    pub(crate) user_name: String,
+    pub(crate) home: String,
+    pub(crate) shell: String,
+}
+
+impl Login {
+    fn of(job: &JobSpec) -> Self {
+        let identity = &job.identity;
+        Self { user_name: identity.user_name.clone(), home: identity.home.clone(), shell: identity.shell.clone() }
+    }
 }
 
 /// One task.
@@ -139,7 +153,7 @@ impl Plan {
             task_epilog: step.task_epilog.clone(),
             environment: environment::of_step(launch, order, &task_ids),
             gpus: StepGpus::of(launch, order),
-            login: environment::wants_login(launch.step, &job),
+            login: environment::wants_login(launch.step, &job).then(|| Login::of(&job)),
             program,
             tasks,
             label_width: (step.label && names.has_output_file()).then(|| label_width(order, &step)),

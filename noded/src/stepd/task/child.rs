@@ -8,6 +8,7 @@ use std::os::fd::AsFd;
 use std::process::{Command, Stdio};
 
 use muster_dialect::raw;
+use muster_model::agent::LOGIN_FAILED;
 use nix::errno::Errno;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::sys::signal::{SaFlags, SigAction, SigHandler, SigSet, SigmaskHow, Signal, sigaction, sigprocmask};
@@ -139,6 +140,7 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     if let Err(e) = context.enclosure.enter(task) {
         return fail(&e.to_string());
     }
+    let Ok(of_login) = log_in(context, reporter) else { return LAUNCH_FAILED };
     set_rlimits(plan);
     let privileged = context.plugins.init_privileged(task);
     if let Err(errno) = placed.and_then(|()| plan.user.take_identity()) {
@@ -170,10 +172,21 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
         (0..if plan.is_batch { 1 } else { 2 }).for_each(|_| notice::print(&line));
     }
     if plan.task_end == TaskEnd::WithProgram {
-        return run(context, task, &argv);
+        return run(context, task, &argv, of_login.as_ref());
     }
-    let waited = children::run_and_wait(plan.task_end, || run(context, task, &argv));
+    let waited = children::run_and_wait(plan.task_end, || run(context, task, &argv, of_login.as_ref()));
     waited.unwrap_or_else(|errno| fail(&format!("cannot wait for the children of the task: {}", errno.desc())))
+}
+
+/// Reads the variables of a login, if the job wants them. The result is the task's first report.
+fn log_in(context: &TaskContext<'_>, reporter: Option<&Reporter>) -> Result<Option<Environment>, ()> {
+    let (Some(login), Some(reporter)) = (&context.plan.login, reporter) else { return Ok(None) };
+    let Some(variables) = login::read(context, login) else {
+        reporter.refuse(EXIT_CODE_1, LOGIN_FAILED);
+        return Err(());
+    };
+    reporter.ready(None);
+    Ok(Some(variables))
 }
 
 /// Opens the files of the task, and chooses its program. The error is a wait status and a text.
@@ -183,11 +196,11 @@ fn prepare<'a>(plan: &'a Plan, task: &TaskPlan, streams: &TaskStreams) -> Result
 }
 
 /// The last steps before the program itself. The user controls all of them.
-fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String]) -> i32 {
+fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String], of_login: Option<&Environment>) -> i32 {
     let plan = context.plan;
     let mut env = context.plugins.environment(plan);
-    if plan.login && !login::fill(&mut env) {
-        notice::print(&format!("{}cannot get the login environment", notice::prefix()));
+    if let Some(of_login) = of_login {
+        login::fill(&mut env, of_login);
     }
     environment::of_task(&mut env, task.local, task.global, std::process::id());
     let gpus = plan.gpus.bind(&mut env, task.local, context.enclosure.cores(task));

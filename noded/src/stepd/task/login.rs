@@ -1,93 +1,176 @@
-//! The environment of a login, for `sbatch --get-user-env` and `--export=NONE`: what a login shell of the user sets.
+//! The environment of a login, for `sbatch --get-user-env` and `--export=NONE`: what `su - USER` gives.
 //!
-//! The shell runs in the task's process, as the user, and so can do no more than the task. Variables of the job are kept.
+//! It is read in the task's process, inside the step's cgroups, and before that process becomes the user. The profile
+//! runs as the user. Nothing here has a time limit: the supervisor has one, and ends the step.
 
-use std::io::{ErrorKind, Read};
+use std::fs::File;
+use std::io::{self, PipeReader, PipeWriter, Read};
 use std::os::fd::AsFd;
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::os::unix::process::CommandExt;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
 
 use muster_dialect::raw;
-use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
+use nix::libc;
+use nix::poll::{PollFd, PollFlags, poll};
+use nix::sys::prctl::set_child_subreaper;
+use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
+use nix::unistd::{Pid, Uid, User, chdir};
+use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 
-use crate::containment::own_step::MARKER;
+use super::child::{TaskContext, fork_child};
+use super::opening;
+use crate::containment::own_step::{self, MARKER};
 use crate::host::shortage;
+use crate::stepd::plan::Login;
 use crate::stepd::plan::environment::{Environment, PATH_DEFAULT};
 
-/// How long the user's profile may run.
-const PROFILE_MAX: Duration = Duration::from_secs(8);
-/// Most output that is read, bytes.
-const BYTES_MAX: usize = 4 << 20;
-/// Variables of the shell itself, which are not taken over.
-const SHELL_OWN: [&str; 4] = ["_", "PWD", "OLDPWD", "SHLVL"];
-/// The variables for the login shell.
-const INHERITED: [&str; 5] = ["HOME", "USER", "LOGNAME", "SHELL", MARKER];
+/// Most output of a login that is read, bytes. The kernel starts no program with an environment of over 6 MiB.
+const BYTES_MAX: usize = 16 << 20;
+/// Between two looks at a login that prints nothing. Its background processes may keep the pipe open after its end.
+const POLL_INTERVAL_MS: u8 = 50;
+/// Between two rounds of killing what a profile has left behind.
+const KILL_AGAIN: Duration = Duration::from_millis(10);
+/// Where `su` is searched for. The job's `PATH` must not choose a program that runs as root.
+const SU_PATHS: [&str; 2] = ["/usr/bin/su", "/bin/su"];
+/// Stands before and after the variables, which tells them from whatever the profile prints.
+const DELIMITER: &str = "muster-login";
+/// Variables that are not taken over. They describe the shell itself, or a display that the job does not have.
+const SHELL_OWN: [&str; 5] = ["_", "PWD", "OLDPWD", "SHLVL", "DISPLAY"];
 
-/// Adds the variables of a login that `env` does not have. Returns false if the shell failed or took too long.
-pub(crate) fn fill(env: &mut Environment) -> bool {
-    let from_shell = run_shell(env);
-    for (name, value) in from_shell.iter().flatten() {
+/// Returns the variables of a login, or `None` if it has failed. No process of the login is left then.
+pub(super) fn read(context: &TaskContext<'_>, login: &Login) -> Option<Environment> {
+    if let Some(su) = usable_su(context, login)
+        && let Some(variables) = variables_of(|| execute_su(context, su, login))
+    {
+        return Some(variables);
+    }
+    // The rules of PAM for `su` may refuse a user who may run jobs, for example one with an expired password.
+    variables_of(|| execute_shell(context, login))
+}
+
+/// Adds the variables of a login that `env` does not have.
+pub(super) fn fill(env: &mut Environment, of_login: &Environment) {
+    for (name, value) in of_login {
         env.entry(name.clone()).or_insert_with(|| value.clone());
     }
     env.entry("PATH".into()).or_insert_with(|| PATH_DEFAULT.into());
     env.entry("TMPDIR".into()).or_insert_with(|| "/tmp".into());
-    from_shell.is_some()
 }
 
-fn run_shell(env: &Environment) -> Option<Vec<(String, String)>> {
-    let shell = env.get("SHELL").filter(|shell| shell.starts_with('/')).map_or("/bin/sh", String::as_str);
-    let mut command = Command::new(shell);
-    command.args(["-l", "-c", "/usr/bin/env -0"]).env_clear().env("PATH", PATH_DEFAULT);
-    command.envs(INHERITED.iter().filter_map(|name| Some((*name, env.get(*name)?))));
-    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
-    if let Some(home) = env.get("HOME").filter(|home| std::path::Path::new(home).is_dir()) {
-        command.current_dir(home);
+/// `su` needs root, and a node on which the name means the job's user. It would run the profile without the job's
+/// security label.
+fn usable_su(context: &TaskContext<'_>, login: &Login) -> Option<&'static str> {
+    if !Uid::effective().is_root() || context.enclosure.has_label() {
+        return None;
     }
-    let mut child = shortage::retry_blocking(shortage::EXEC_WAIT_MAX, || command.spawn()).ok()?;
-    let bytes = read(&mut child, Instant::now() + PROFILE_MAX);
-    if bytes.is_none() {
-        let _ = child.kill();
+    let known = User::from_name(&login.user_name).ok()??;
+    if known.uid.as_raw() != context.plan.user.uid {
+        return None;
     }
-    let ended = child.wait().is_ok_and(|status| status.success());
-    bytes.filter(|_| ended).map(|bytes| parse(&bytes))
+    SU_PATHS.into_iter().find(|path| Path::new(path).exists())
 }
 
-/// Everything that the shell prints. `None` if that is too much or takes too long.
-fn read(child: &mut Child, until: Instant) -> Option<Vec<u8>> {
-    let mut output = child.stdout.take()?;
-    let (mut bytes, mut buffer) = (Vec::new(), vec![0; 64 << 10]);
-    loop {
-        let left = PollTimeout::try_from(until.saturating_duration_since(Instant::now())).ok()?;
-        let mut waits = [PollFd::new(output.as_fd(), PollFlags::POLLIN)];
-        match poll(&mut waits, left) {
-            Ok(0) => return None,
-            Ok(_) => {}
-            Err(nix::errno::Errno::EINTR) => continue,
-            Err(_) => return None,
-        }
-        match output.read(&mut buffer) {
-            Ok(0) => return Some(bytes),
-            Ok(count) => bytes.extend_from_slice(&buffer[..count]),
-            Err(error) if error.kind() == ErrorKind::Interrupted => {}
-            Err(_) => return None,
-        }
-        if bytes.len() > BYTES_MAX {
-            return None;
-        }
-    }
+/// Returns only on failure.
+fn execute_su(context: &TaskContext<'_>, su: &str, login: &Login) -> io::Error {
+    command(context, su).args(["-l", "-c", &print_variables(), "--", &login.user_name]).exec()
 }
 
-/// `NAME=value\0` each. Text that the profile has printed is before the first name.
-fn parse(bytes: &[u8]) -> Vec<(String, String)> {
-    let pair = |entry: &[u8]| {
-        let text = raw::text(entry);
-        let (before, value) = text.split_once('=')?;
-        let name = before.rsplit('\n').next().unwrap_or(before);
-        let good = !name.is_empty() && !name.starts_with(|c: char| c.is_ascii_digit());
-        let kept = good && name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_') && !SHELL_OWN.contains(&name);
-        kept.then(|| (name.to_owned(), value.to_owned()))
+/// Returns only on failure.
+fn execute_shell(context: &TaskContext<'_>, login: &Login) -> io::Error {
+    if context.plan.user.take_identity().is_err() || context.enclosure.label_programs().is_err() {
+        return io::ErrorKind::PermissionDenied.into();
+    }
+    // Like `su`, it goes on without a home directory.
+    let _ = chdir(login.home.as_str()).or_else(|_| chdir("/"));
+    let shell = if login.shell.starts_with('/') { login.shell.as_str() } else { "/bin/sh" };
+    let mut command = command(context, shell);
+    command.envs([("HOME", &login.home), ("USER", &login.user_name), ("LOGNAME", &login.user_name)]);
+    command.env("SHELL", shell);
+    // A dash before its name makes every shell a login shell. tcsh does not take `-l` together with `-c`.
+    command.arg0(format!("-{}", shell.rsplit('/').next().unwrap_or(shell)));
+    command.args(["-c", &print_variables()]).exec()
+}
+
+fn command(context: &TaskContext<'_>, program: &str) -> Command {
+    let mut command = Command::new(program);
+    command.env_clear().env("PATH", PATH_DEFAULT).envs(context.plan.environment.get_key_value(MARKER));
+    command
+}
+
+/// A line that means the same in sh, csh and fish.
+fn print_variables() -> String {
+    let delimiter = format!(r"/usr/bin/printf '\0%s\0' {DELIMITER}");
+    format!("{delimiter}; /usr/bin/env -0; {delimiter}")
+}
+
+/// Runs `execute` in a child. As in Slurm, whatever the profile has started in the background is killed afterwards.
+fn variables_of(execute: impl Fn() -> io::Error) -> Option<Environment> {
+    set_child_subreaper(true).ok()?;
+    let output = output_of(execute);
+    while own_step::reap(|_, _, _| ()) {
+        own_step::members().iter().for_each(|process| process.signal(libc::SIGKILL));
+        std::thread::sleep(KILL_AGAIN);
+    }
+    set_child_subreaper(false).ok()?;
+    parse(&output.ok()?)
+}
+
+fn output_of(execute: impl Fn() -> io::Error) -> io::Result<Vec<u8>> {
+    let (reader, writer) = io::pipe()?;
+    let start = || {
+        if redirect(&writer).is_ok() {
+            execute();
+        }
+        1
     };
-    bytes.split(|byte| *byte == 0).filter_map(pair).collect()
+    let child = shortage::retry_blocking(shortage::EXEC_WAIT_MAX, || Ok(fork_child(false, start)?))?;
+    // The writer stays open, so that only the end of the child ends this. `su` closes its session before that.
+    read_until_end(reader, child)
+}
+
+fn redirect(output: &PipeWriter) -> io::Result<()> {
+    let null = File::options().read(true).write(true).open("/dev/null")?;
+    dup2_stdin(&null)?;
+    dup2_stdout(output)?;
+    dup2_stderr(&null)?;
+    drop(null);
+    opening::close_others(None);
+    Ok(())
+}
+
+fn read_until_end(mut pipe: PipeReader, child: Pid) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    while bytes.len() <= BYTES_MAX {
+        // An interrupted wait is only a shorter one.
+        let _ = poll(&mut [PollFd::new(pipe.as_fd(), PollFlags::POLLIN)], POLL_INTERVAL_MS);
+        let has_ended = waitpid(child, Some(WaitPidFlag::WNOHANG))? != WaitStatus::StillAlive;
+        let waiting = rustix::io::ioctl_fionread(&pipe)?;
+        pipe.by_ref().take(waiting).read_to_end(&mut bytes)?;
+        if has_ended {
+            return Ok(bytes);
+        }
+    }
+    Err(io::ErrorKind::FileTooLarge.into())
+}
+
+/// `NAME=value\0` each, between two delimiters. `None` if the shell did not print all of them.
+fn parse(bytes: &[u8]) -> Option<Environment> {
+    let is_delimiter = |entry: &[u8]| entry == DELIMITER.as_bytes();
+    let mut variables = Environment::new();
+    for entry in bytes.split(|byte| *byte == 0).skip_while(|entry| !is_delimiter(entry)).skip(1) {
+        if is_delimiter(entry) {
+            return Some(variables);
+        }
+        if let Some((name, value)) = raw::text(entry).split_once('=')
+            && !name.is_empty()
+            && !SHELL_OWN.contains(&name)
+        {
+            variables.insert(name.to_owned(), value.to_owned());
+        }
+    }
+    None
 }
 
 #[cfg(test)]
@@ -95,15 +178,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_that_a_profile_prints_is_no_variable() {
-        let found = parse(b"Welcome!\nHOME=/h\0A=1=2\nx\0_=/usr/bin/env\0BASH_FUNC_f%%=() {}\0\0");
-        assert_eq!(found, [("HOME".to_owned(), "/h".to_owned()), ("A".into(), "1=2\nx".into())]);
+    fn functions_and_several_lines_are_variables_and_what_a_profile_prints_is_not() {
+        let output = b"Quota=3\0muster-login\0A=1=2\nx\0_=/usr/bin/env\0BASH_FUNC_f%%=() {}\0\0muster-login\0Bye=1\n";
+        let expected = [("A", "1=2\nx"), ("BASH_FUNC_f%%", "() {}")].map(|(name, value)| (name.into(), value.into()));
+        assert_eq!(parse(output), Some(Environment::from(expected)));
     }
 
     #[test]
-    fn a_missing_shell_adds_only_the_defaults() {
-        let mut env = Environment::from([("SHELL".to_owned(), "/no/such/shell".to_owned())]);
-        assert!(!fill(&mut env));
-        assert_eq!(env.get("PATH").map(String::as_str), Some(PATH_DEFAULT));
+    fn a_login_that_ends_early_has_failed() {
+        assert_eq!(parse(b"This account is currently not available.\n"), None);
+        assert_eq!(parse(b"\0muster-login\0A=1\0"), None);
     }
 }

@@ -6,7 +6,7 @@ pub(crate) mod enclosure;
 pub(crate) mod error_file;
 pub(crate) mod exec;
 pub(crate) mod labels;
-pub(crate) mod login;
+mod login;
 pub(crate) mod mpi_access;
 pub(crate) mod notice;
 pub(crate) mod opening;

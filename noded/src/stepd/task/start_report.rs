@@ -34,7 +34,7 @@ pub(crate) struct Reporter(OwnedFd);
 /// The supervisor's end.
 pub(crate) struct Reports(AsyncFd<OwnedFd>);
 
-/// Both ends, for one report.
+/// Both ends. A task sends one report, and one more before it if it reads the variables of a login.
 pub(crate) fn pair() -> io::Result<(Reporter, Reports)> {
     let (task, supervisor) = socketpair(AddressFamily::UNIX, SocketType::SEQPACKET, SocketFlags::CLOEXEC, None)?;
     Ok((Reporter(task), Reports(nonblocking(supervisor)?)))

@@ -65,6 +65,11 @@ impl<'a> Enclosure<'a> {
         if self.namespace.is_empty() { Ok(()) } else { self.show_imex_channel() }
     }
 
+    /// Whether the step's programs get a security label.
+    pub(crate) fn has_label(&self) -> bool {
+        self.labels.iter().any(Option::is_some)
+    }
+
     /// Gives the step's security labels to all programs that this process starts. The error is a line for the user.
     pub(crate) fn label_programs(&self) -> Result<(), String> {
         self.labels.into_iter().flatten().try_for_each(SecurityLabel::set_for_exec)
