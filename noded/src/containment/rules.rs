@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 
-use muster_dialect::conf::{Config, NodeConf, OciConf};
+use muster_dialect::conf::{Config, NodeConf, OciConf, Value};
 use muster_proto::durable::{NodeAllocation, StepNode};
 use tracing::{error, warn};
 
@@ -30,6 +30,7 @@ pub struct ConfinementRules {
     over_memory_kill: bool,
     cpu_governors: Vec<String>,
     apparmor_profile: Option<String>,
+    uses_pam: bool,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
     /// The kernel's numbers of the threads to which tasks can be bound.
@@ -67,6 +68,7 @@ impl ConfinementRules {
             over_memory_kill: config.over_memory_kill,
             cpu_governors: config.cpu_governors.clone(),
             apparmor_profile: config.apparmor_profile().cloned(),
+            uses_pam: config.setting("UsePAM") == Some(&Value::Bool(true)),
             supervisor_variable,
         }
     }
@@ -120,6 +122,7 @@ impl ConfinementRules {
             sampled_limit_bytes: limit_mib.saturating_mul(1 << 20),
             cpu_governors: self.cpu_governors.clone(),
             apparmor_profile: self.apparmor_profile.clone(),
+            uses_pam: self.uses_pam,
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }

@@ -28,6 +28,9 @@ pub struct Confinement {
     /// `TmpFS`. Daemons before 0.4.0 leave it empty.
     #[prost(string, tag = "930")]
     pub tmp_fs: String,
+    /// `UsePAM`.
+    #[prost(bool, tag = "14000")]
+    pub uses_pam: bool,
 }
 
 /// The cgroups of a step, and their limits.

@@ -79,6 +79,7 @@ fn confinement() -> Vec<Sample> {
             cpu_governors: vec!["g".into()],
             apparmor_profile: Some("p".into()),
             tmp_fs: "t".into(),
+            uses_pam: true,
         }),
         Sample::of(&Cgroups {
             hierarchies,

@@ -7,6 +7,7 @@ use std::rc::Rc;
 use muster_dialect::errno::{ESLURMD_EXECVE_FAILED, SLURM_ERROR};
 use muster_model::agent::LOGIN_FAILED;
 use muster_model::cluster::PLUGIN_FAILED;
+use muster_proto::durable::StepExit;
 use muster_proto::wire::LaunchStep;
 use muster_spank::{Callback, Failure};
 use tokio::task::JoinSet;
@@ -62,12 +63,26 @@ impl StartFailure {
                 (false, SLURM_ERROR)
             }
         };
-        let (first, text) = (plan.tasks.first().map_or(0, |task| task.global), slurms_text.text());
+        Self::of_site_code(plan, is_of_node, &format!("{cause}{error}"), &slurms_text.text())
+    }
+
+    /// As in Slurm, a batch step drains its node and is requeued.
+    pub(super) fn of_pam(plan: &Plan, why: &str) -> Self {
+        Self::of_site_code(plan, true, why, &ESLURMD_EXECVE_FAILED.text())
+    }
+
+    /// `slurms_text` is the reason that srun prints.
+    fn of_site_code(plan: &Plan, is_of_node: bool, why: &str, slurms_text: &str) -> Self {
+        let first = plan.tasks.first().map_or(0, |task| task.global);
         let drain_reason = if is_of_node && plan.is_batch { PLUGIN_FAILED.to_owned() } else { String::new() };
-        Self {
-            drain_reason,
-            ..Self::of_job(EXIT_CODE_1, format!("{cause}{error}\ntask {first} launch failed: {text}\n{text}"))
-        }
+        let why = format!("{why}\ntask {first} launch failed: {slurms_text}\n{slurms_text}");
+        Self { drain_reason, ..Self::of_job(EXIT_CODE_1, why) }
+    }
+
+    pub(super) fn exit(self) -> StepExit {
+        let Self { wait_status, why, drain_reason, void } = self;
+        let end_ms = (muster_channel::Platform::real().wall_ms)();
+        StepExit { wait_status, end_ms, error: why, drain_reason, void, ..StepExit::default() }
     }
 
     fn of_node(what: &str, e: &io::Error) -> Self {

@@ -14,7 +14,8 @@
 //! waits for them without a limit or a way to end them.
 //!
 //! The supervisor never decides whether to run a step. Its own process never uses a file or
-//! directory that the user named. Only SPANK plug-ins may break these rules: see `task/plugins`.
+//! directory that the user named. Only SPANK plug-ins and modules of PAM may break these rules: see `task/plugins` and
+//! `pam`.
 //!
 //! May wait: it runs in the supervisor and the guard of a step, which are processes of their own.
 
@@ -33,6 +34,7 @@ mod mpi;
 mod narration;
 mod notices;
 mod observer;
+mod pam;
 mod plan;
 mod pmix_directory;
 mod progress;

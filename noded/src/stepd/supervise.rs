@@ -19,7 +19,7 @@ use super::task::child::TaskContext;
 use super::task::enclosure::Enclosure;
 use super::task::labels::Labels;
 use super::task::mpi_access::MpiAccess;
-use super::{cpu_frequency, epilog, freeze, mpi, usage};
+use super::{cpu_frequency, epilog, freeze, mpi, pam, usage};
 use crate::containment::own_step;
 use crate::spool::exit_record;
 use crate::step_protocol::messages::{EXIT_CODE_1, End, KILLED_LATE};
@@ -201,6 +201,10 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         Ok(enclosure) => enclosure,
         Err((wait_status, why)) => return Ok(exit(wait_status, &why)),
     };
+    let session = match pam::Session::of(launch) {
+        Ok(session) => session,
+        Err(why) => return Ok(not_started(state, StartFailure::of_pam(plan, &why)).await),
+    };
     let is_unbuffered = launch.spec().is_some_and(|spec| spec.unbuffered);
     // A container's runtime, or the process that waits for children, would be in the way of the debugger.
     let is_plain = enclosure.container.is_none() && plan.task_end == TaskEnd::WithProgram;
@@ -212,6 +216,7 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         task_prolog: &launch.task_prolog,
         mpi: MpiAccess::default(),
         plugins: &state.plugins,
+        session: session.as_ref(),
         labels: plan.label_width.map(|width| Labels::new(width, is_unbuffered)).transpose()?,
     };
     let _frequencies = cpu_frequency::set(state);
@@ -219,11 +224,7 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
     mpi::finish(state, &context).await;
     let readers = match ran {
         Ok(readers) => readers,
-        Err(StartFailure { wait_status, why, drain_reason, void }) => {
-            warn!("{}: {why}", state.title);
-            let _ = timeout(CLEANUP, kill_all(state)).await;
-            return Ok(StepExit { drain_reason, void, ..exit(wait_status, &why) });
-        }
+        Err(failure) => return Ok(not_started(state, failure).await),
     };
     if let Some(labels) = context.labels.take()
         && !matches!(timeout(DRAIN, labels.finish()).await, Ok(Ok(())))
@@ -241,6 +242,13 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
     let _ = timeout(CLEANUP, kill_all(state)).await;
     drain(state, readers).await;
     Ok(exit(state.wait_status(), ""))
+}
+
+/// Kills what was started before the failure, and returns the step's record.
+async fn not_started(state: &Rc<StepState>, failure: StartFailure) -> StepExit {
+    warn!("{}: {}", state.title, failure.why);
+    let _ = timeout(CLEANUP, kill_all(state)).await;
+    failure.exit()
 }
 
 /// Starts the tasks, and returns when none lives or one cannot be killed. While a task waits for its files, the step can still be ended

@@ -27,6 +27,7 @@ use crate::containment::unprotect_task;
 use crate::host::shortage;
 use crate::step_protocol::messages::EXIT_CODE_1;
 use crate::stepd::debugger;
+use crate::stepd::pam::Session;
 use crate::stepd::plan::environment::Environment;
 use crate::stepd::plan::{Plan, TaskEnd, TaskPlan, environment};
 use crate::stepd::stdio::files::{Descriptor, TaskStreams};
@@ -49,6 +50,8 @@ pub(crate) struct TaskContext<'a> {
     pub(crate) node_name: &'a str,
     pub(crate) mpi: MpiAccess,
     pub(crate) plugins: &'a Plugins,
+    /// Only with `UsePAM`.
+    pub(crate) session: Option<&'a Session>,
     pub(crate) task_prolog: &'a str,
     /// Only if output to files gets labels.
     pub(crate) labels: Option<Labels>,
@@ -83,7 +86,7 @@ pub(crate) fn spawn_after(
     fork_child(true, || {
         opening::close_others(None);
         let entered = context.enclosure.enter(task);
-        set_rlimits(context.plan);
+        set_rlimits(context);
         if entered.is_err() || context.plan.user.take_identity().is_err() || context.enclosure.label_programs().is_err()
         {
             return LAUNCH_FAILED;
@@ -141,7 +144,7 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
         return fail(&e.to_string());
     }
     let Ok(of_login) = log_in(context, reporter) else { return LAUNCH_FAILED };
-    set_rlimits(plan);
+    set_rlimits(context);
     let privileged = context.plugins.init_privileged(task);
     if let Err(errno) = placed.and_then(|()| plan.user.take_identity()) {
         notice::print(&format!("{}cannot become uid {}: {}", notice::prefix(), plan.user.uid, errno.desc()));
@@ -262,8 +265,11 @@ fn errno(error: rustix::io::Errno) -> Errno {
     Errno::from_raw(error.raw_os_error())
 }
 
-fn set_rlimits(plan: &Plan) {
-    for limit in &plan.rlimits {
+fn set_rlimits(context: &TaskContext<'_>) {
+    if let Some(session) = context.session {
+        session.limit_task();
+    }
+    for limit in &context.plan.rlimits {
         let resource = match limit.name.as_str() {
             "CPU" => Resource::RLIMIT_CPU,
             "FSIZE" => Resource::RLIMIT_FSIZE,
