@@ -13,3 +13,17 @@ await 15 OUT_OF_MEMORY sacct -nP -j "$OUT.0" -o State
 
 run as alice srun --mem=30 sh -c '(setsid sh -c "dd if=/dev/zero bs=60M count=1 | sleep 60" &); sleep 60'
 expect_part "exceeded memory limit" "$ERR"
+
+# With UsePss, processes are not killed for pages that they share. With NoShared, shared memory does not count at all.
+need python3
+hold() { as alice srun --mem=100 python3 -c "import mmap, os, time; $1; time.sleep($2)"; }
+for word in UsePss NoShared; do
+  sed -i "/^JobAcctGatherParams=/c JobAcctGatherParams=OverMemoryKill,$word" "$SLURM_CONF"
+  must scontrol reconfigure
+  case $word in
+    UsePss) must hold 'data = b"x" * (40 << 20); os.fork(); os.fork()' 2 ;;
+    NoShared) must hold 'data = mmap.mmap(-1, 120 << 20); [data.write(b"x" * 4096) for _ in range(120 << 8)]' 2 ;;
+  esac
+  run hold 'os.fork(); data = b"x" * (60 << 20)' 60
+  expect_part "exceeded memory limit" "$ERR" "$word, and private memory"
+done

@@ -38,8 +38,7 @@ pub(super) struct CgroupRules {
 impl CgroupRules {
     /// `None` if the site names no plugin with cgroups. Fails unless groups with all limits can be made.
     pub(super) fn of(config: &Config, node: &NodeConf, processors: &[Processor]) -> io::Result<Option<Self>> {
-        let names = |key| config.setting(key).is_some_and(|value| value.to_string().ends_with("cgroup"));
-        let (conf, counts) = (config.cgroup.clone(), names("JobAcctGatherType"));
+        let (conf, counts) = (config.cgroup.clone(), counts_in_cgroups(config));
         let constrains = config.task_plugins.iter().any(|plugin| plugin == "task/cgroup");
         if !config.uses_cgroups() {
             return Ok(None);
@@ -120,6 +119,11 @@ impl CgroupRules {
         let (memory_bytes, swap_bytes) = limits.unwrap_or_default();
         Group { memory_bytes, swap_bytes, ..Group::default() }
     }
+}
+
+/// Whether the site has `jobacct_gather/cgroup`.
+pub(super) fn counts_in_cgroups(config: &Config) -> bool {
+    config.setting("JobAcctGatherType").is_some_and(|value| value.to_string().ends_with("cgroup"))
 }
 
 /// Groups with these names, each inside the one before. The last one has the limits.

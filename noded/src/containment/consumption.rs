@@ -10,6 +10,7 @@ use muster_proto::durable::measure::Kind;
 use nix::libc;
 use rustix::param::{clock_ticks_per_second, page_size};
 
+use super::memory_meter::MemoryMeter;
 use super::proc_files::{bounded, text};
 use super::process::{self, Process};
 
@@ -19,7 +20,7 @@ pub(crate) struct Consumption(BTreeMap<Kind, u64>);
 
 impl Consumption {
     /// What each living process and its reaped children have used, in the order of `processes`.
-    pub(crate) fn of_processes(processes: &[Process]) -> Vec<Self> {
+    pub(crate) fn of_processes(processes: &[Process], meter: &MemoryMeter) -> Vec<Self> {
         let pids: Vec<i32> = processes.iter().map(|process| process.pid).collect();
         let of_stat = |pid| Self::of_stat(&text(pid, "stat").ok()?, clock_ticks_per_second(), page_size() as u64);
         let mut all: Vec<Self> = pids.iter().map(|pid| of_stat(*pid).unwrap_or_default()).collect();
@@ -27,6 +28,11 @@ impl Consumption {
         let bytes: Vec<Self> = bounded(move || pids.into_iter().map(of_io).collect()).unwrap_or_default();
         for (found, bytes) in all.iter_mut().zip(&bytes) {
             found.add(bytes);
+        }
+        if let Some(reading) = meter.read(processes) {
+            for (found, process) in all.iter_mut().zip(processes) {
+                found.replace([(Kind::ResidentBytes, reading.get(&process.pid).copied().unwrap_or(0))]);
+            }
         }
         all
     }
@@ -86,11 +92,11 @@ impl Consumption {
         self.combine(later, u64::max);
     }
 
-    /// Takes in what the task had used when it was reaped. It began as a copy of the supervisor, so a peak of memory up
-    /// to the supervisor's own may be from before exec(2). Samples are better then.
-    pub(crate) fn complete(&mut self, reaped: &Self, supervisor_peak_bytes: u64) {
+    /// Takes in what the task had used when it was reaped. Samples are better than a peak of memory up to
+    /// `doubtful_bytes`.
+    pub(crate) fn complete(&mut self, reaped: &Self, doubtful_bytes: u64) {
         let sampled = self.0.get(&Kind::ResidentBytes).copied().filter(|bytes| *bytes != 0);
-        let is_doubtful = reaped.0.get(&Kind::ResidentBytes).is_some_and(|bytes| *bytes <= supervisor_peak_bytes);
+        let is_doubtful = reaped.0.get(&Kind::ResidentBytes).is_some_and(|bytes| *bytes <= doubtful_bytes);
         self.raise_to(reaped);
         self.0.extend(sampled.filter(|_| is_doubtful).map(|bytes| (Kind::ResidentBytes, bytes)));
     }

@@ -27,6 +27,7 @@ pub(crate) mod daemon_children;
 pub(crate) mod emptying;
 pub(crate) mod killing;
 pub(crate) mod logins;
+pub(crate) mod memory_meter;
 pub(crate) mod orphaned_steps;
 pub(crate) mod own_step;
 pub(crate) mod proc_files;

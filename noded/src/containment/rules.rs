@@ -9,11 +9,11 @@ use tracing::{error, warn};
 
 use super::cgroup::scopes::Scopes;
 use super::cgroup::service;
-use super::cgroup_rules::CgroupRules;
+use super::cgroup_rules::{CgroupRules, counts_in_cgroups};
 use super::processors;
 use super::security_label::SecurityLabel;
 use crate::host::topology;
-use crate::step_protocol::confinement::{Affinity, Confinement, Processor, Runtime};
+use crate::step_protocol::confinement::{Affinity, Confinement, MemoryMeasure, Processor, Runtime};
 use crate::step_protocol::messages::Launch;
 
 /// Seconds between two samples if `OverMemoryKill` is set and the site takes none otherwise. Slurm's default.
@@ -31,6 +31,7 @@ pub struct ConfinementRules {
     cpu_governors: Vec<String>,
     apparmor_profile: Option<String>,
     uses_pam: bool,
+    memory_measure: MemoryMeasure,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
     /// The kernel's numbers of the threads to which tasks can be bound.
@@ -69,6 +70,7 @@ impl ConfinementRules {
             cpu_governors: config.cpu_governors.clone(),
             apparmor_profile: config.apparmor_profile().cloned(),
             uses_pam: config.setting("UsePAM") == Some(&Value::Bool(true)),
+            memory_measure: memory_measure(config),
             supervisor_variable,
         }
     }
@@ -123,6 +125,7 @@ impl ConfinementRules {
             cpu_governors: self.cpu_governors.clone(),
             apparmor_profile: self.apparmor_profile.clone(),
             uses_pam: self.uses_pam,
+            memory_measure: self.memory_measure.into(),
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }
@@ -155,6 +158,24 @@ impl ConfinementRules {
 pub fn processors_of(config: &Config, node: &NodeConf) -> Vec<Processor> {
     let shape = [node.sockets, node.cores_per_socket, node.threads_per_core];
     processors::of_node(shape, config.config_overrides(), &topology::threads())
+}
+
+/// Whether a key with a list of words has this one.
+fn has_word(config: &Config, key: &str, word: &str) -> bool {
+    config.setting(key).is_some_and(|words| words.to_string().split(',').any(|it| it.eq_ignore_ascii_case(word)))
+}
+
+/// As in Slurm, these words are not for `jobacct_gather/cgroup`, which counts each page once.
+fn memory_measure(config: &Config) -> MemoryMeasure {
+    if counts_in_cgroups(config) {
+        MemoryMeasure::Resident
+    } else if has_word(config, "JobAcctGatherParams", "UsePss") {
+        MemoryMeasure::Proportional
+    } else if has_word(config, "JobAcctGatherParams", "NoShared") {
+        MemoryMeasure::Unshared
+    } else {
+        MemoryMeasure::Resident
+    }
 }
 
 fn affinity(config: &Config, node: &NodeConf, processors: Vec<Processor>) -> Affinity {

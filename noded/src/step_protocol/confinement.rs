@@ -31,6 +31,21 @@ pub struct Confinement {
     /// `UsePAM`.
     #[prost(bool, tag = "14000")]
     pub uses_pam: bool,
+    /// What samples without cgroups count as memory.
+    #[prost(enumeration = "MemoryMeasure", tag = "14001")]
+    pub memory_measure: i32,
+}
+
+/// What counts as the memory of a process (`JobAcctGatherParams`).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub enum MemoryMeasure {
+    /// Its resident set.
+    Resident = 0,
+    /// `UsePss`: each page is divided among the processes that share it.
+    Proportional = 1,
+    /// `NoShared`: the resident set without files and shared memory.
+    Unshared = 2,
 }
 
 /// The cgroups of a step, and their limits.

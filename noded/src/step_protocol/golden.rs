@@ -80,6 +80,7 @@ fn confinement() -> Vec<Sample> {
             apparmor_profile: Some("p".into()),
             tmp_fs: "t".into(),
             uses_pam: true,
+            memory_measure: 1,
         }),
         Sample::of(&Cgroups {
             hierarchies,

@@ -27,6 +27,7 @@ use super::task::plugins::Plugins;
 use super::tasks::Tasks;
 use super::x11::Display;
 use crate::containment::logins::Logins;
+use crate::containment::memory_meter::MemoryMeter;
 use crate::containment::own_step;
 use crate::containment::process::{self, Process};
 use crate::step_protocol::messages::Launch;
@@ -59,6 +60,7 @@ pub(crate) struct StepState {
     pub(crate) outbox: Rc<Outbox>,
     pub(crate) stage: watch::Sender<Stage>,
     pub(crate) tasks: Tasks,
+    pub(super) memory_meter: MemoryMeter,
     pub(crate) inputs: Inputs,
     pub(crate) outputs: TaskOutputs,
     pub(crate) plugins: Plugins,
@@ -113,6 +115,9 @@ impl StepState {
         Rc::new(Self {
             exchange: launch.spec().filter(|spec| spec.attached && !spec.mpi.is_empty()).map(|_| Rc::default()),
             progress: Progress::of(&launch),
+            memory_meter: MemoryMeter::new(
+                launch.confinement.as_ref().map(|it| it.memory_measure()).unwrap_or_default(),
+            ),
             srun_awaited_at: Cell::new(Instant::now()),
             launch,
             lease,
@@ -167,7 +172,8 @@ impl StepState {
                 self.notify_user(&format!("{}TaskEpilog failed status={code}", notice::prefix()));
             }
             self.plugins.on_reaped(pid, status).iter().for_each(|line| self.notify_user(line));
-            if let Some(exited) = self.tasks.on_reaped(pid, status, &used, |local| self.on_task_end(local))
+            if let Some(exited) =
+                self.tasks.on_reaped(pid, status, &used, &self.memory_meter, |local| self.on_task_end(local))
                 && !self.is_shutting_down()
             {
                 self.narrate(|| narration::exited(pid, &exited));

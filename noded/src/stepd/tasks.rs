@@ -12,6 +12,7 @@ use nix::libc;
 use rustix::process::Pid;
 
 use crate::containment::consumption::Consumption;
+use crate::containment::memory_meter::MemoryMeter;
 use crate::containment::own_step::supervisor_peak_bytes;
 use crate::containment::process::Process;
 use crate::step_protocol::confinement::Cgroups;
@@ -83,6 +84,7 @@ impl Tasks {
         pid: i32,
         status: i32,
         used: &Consumption,
+        meter: &MemoryMeter,
         is_out_of_memory: impl Fn(usize) -> bool,
     ) -> Option<from_tasks::Body> {
         let mut tasks = self.0.borrow_mut();
@@ -91,20 +93,22 @@ impl Tasks {
         let status = if is_out_of_memory(task.local) { OUT_OF_MEMORY as i32 } else { status & !0x80 };
         task.status = Some(status);
         task.end_ms = (muster_channel::Platform::real().wall_ms)();
-        task.used.complete(used, supervisor_peak_bytes());
+        // The task began as a copy of the supervisor, so a peak up to the supervisor's own may be from before exec(2).
+        let doubtful_bytes = if meter.measures_resident_set() { supervisor_peak_bytes() } else { u64::MAX };
+        task.used.complete(used, doubtful_bytes);
         task.is_started.then(|| exited(task.global, status))
     }
 
     /// Measures the tasks that live. `members`: the processes of the step, each after its parent. A process belongs to
     /// the task of its parent, and an orphan to the task that leads its process group.
     /// Returns the resident memory of all members, also of those without a task, bytes.
-    pub(super) fn sample(&self, members: &[Process], cgroups: Option<&Cgroups>) -> u64 {
+    pub(super) fn sample(&self, members: &[Process], meter: &MemoryMeter, cgroups: Option<&Cgroups>) -> u64 {
         let mut tasks = self.0.borrow_mut();
         let live = tasks.iter().enumerate().filter(|(_, task)| task.status.is_none());
         let mut task_of: BTreeMap<i32, usize> = live.map(|(at, task)| (task.pid, at)).collect();
         let mut sums = vec![Consumption::default(); tasks.len()];
         let mut stray_bytes = 0;
-        for (process, used) in members.iter().zip(Consumption::of_processes(members)) {
+        for (process, used) in members.iter().zip(Consumption::of_processes(members, meter)) {
             let found = [process.pid, process.parent, process.group].iter().find_map(|pid| task_of.get(pid).copied());
             let Some(at) = found else {
                 stray_bytes += used.resident_bytes();

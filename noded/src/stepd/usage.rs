@@ -26,7 +26,7 @@ pub(super) async fn sample_loop(state: Rc<StepState>) {
 
 /// Measures the tasks now. Returns the resident memory of the step, bytes.
 fn sample(state: &Rc<StepState>) -> u64 {
-    let resident_bytes = state.tasks.sample(&own_step::members(), state.launch.cgroups());
+    let resident_bytes = state.tasks.sample(&own_step::members(), &state.memory_meter, state.launch.cgroups());
     state.enforce_memory(resident_bytes);
     resident_bytes
 }
