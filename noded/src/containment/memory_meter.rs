@@ -61,6 +61,11 @@ impl MemoryMeter {
     }
 }
 
+/// The virtual memory of all of them together.
+pub(crate) fn virtual_bytes<'a>(processes: impl Iterator<Item = &'a Process>) -> u64 {
+    processes.filter_map(|process| statm_bytes(process.pid)).map(|[size, ..]| size).sum()
+}
+
 fn read_all(pids: Vec<i32>, bytes_of: fn(i32) -> Option<u64>) -> Reading {
     pids.into_iter().filter_map(|pid| Some((pid, bytes_of(pid)?))).collect()
 }

@@ -5,6 +5,7 @@
 //! has no descendant, and one system call proves that. /proc is read only to find out whom to signal; a process that forked
 //! meanwhile is found in the next round.
 
+use std::ffi::CStr;
 use std::io;
 use std::time::{Duration, Instant};
 
@@ -22,6 +23,8 @@ use super::consumption::{Consumption, own_io};
 use super::killing::kill;
 use super::process::{self, Process};
 
+/// The name of a supervisor's process, as in Slurm. Its children have it too until they execute a program.
+pub(crate) const SUPERVISOR_NAME: &CStr = c"slurmstepd";
 /// Between two rounds of killing.
 const ROUND_FIRST: Duration = Duration::from_millis(1);
 /// Longest pause between two searches for processes.
@@ -40,6 +43,11 @@ pub(crate) fn marker(spool_mark: &str, step: StepKey) -> String {
 /// All living processes of the step, and those that were not reaped yet.
 pub(crate) fn members() -> Vec<Process> {
     process::descendants(std::process::id() as i32)
+}
+
+/// Whether a member runs a program, and is no helper of the supervisor, such as the MPI server.
+pub(crate) fn is_program(member: &Process) -> bool {
+    member.name.as_bytes() != SUPERVISOR_NAME.to_bytes()
 }
 
 /// Reaps every dead child and passes on its pid, raw status and usage. Returns whether a child is left.

@@ -32,6 +32,7 @@ pub struct ConfinementRules {
     apparmor_profile: Option<String>,
     uses_pam: bool,
     memory_measure: MemoryMeasure,
+    virtual_percent: u64,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
     /// The kernel's numbers of the threads to which tasks can be bound.
@@ -71,6 +72,7 @@ impl ConfinementRules {
             apparmor_profile: config.apparmor_profile().cloned(),
             uses_pam: config.setting("UsePAM") == Some(&Value::Bool(true)),
             memory_measure: memory_measure(config),
+            virtual_percent: number(config, "VSizeFactor"),
             supervisor_variable,
         }
     }
@@ -109,23 +111,24 @@ impl ConfinementRules {
         let Some(order) = &launch.order else { return launch };
         let place = order.place.clone().unwrap_or_default();
         let limit_mib = match &order.place {
-            Some(_) if !self.over_memory_kill => 0,
             Some(place) if place.mem_mib != 0 => place.mem_mib,
             // A step without memory of its own has the limit of its job.
             Some(_) => order.facts.as_ref().map_or(0, |facts| facts.node_mem_mib),
             None => 0,
         };
+        let limit_bytes = limit_mib.saturating_mul(1 << 20);
         let confinement = Confinement {
             cgroups: self.cgroups.as_ref().map(|rules| rules.of_step(&launch, order.facts.as_ref(), &place)),
             affinity: self.affinity.clone(),
             runtime: self.runtime.clone(),
             xauthority_directory: None,
             tmp_fs: self.tmp_fs.clone(),
-            sampled_limit_bytes: limit_mib.saturating_mul(1 << 20),
+            sampled_limit_bytes: if self.over_memory_kill { limit_bytes } else { 0 },
             cpu_governors: self.cpu_governors.clone(),
             apparmor_profile: self.apparmor_profile.clone(),
             uses_pam: self.uses_pam,
             memory_measure: self.memory_measure.into(),
+            virtual_limit_bytes: limit_bytes.saturating_mul(self.virtual_percent) / 100,
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }
@@ -158,6 +161,11 @@ impl ConfinementRules {
 pub fn processors_of(config: &Config, node: &NodeConf) -> Vec<Processor> {
     let shape = [node.sockets, node.cores_per_socket, node.threads_per_core];
     processors::of_node(shape, config.config_overrides(), &topology::threads())
+}
+
+/// Returns 0 for a key that is not set.
+fn number(config: &Config, key: &str) -> u64 {
+    if let Some(Value::Number(number)) = config.setting(key) { *number } else { 0 }
 }
 
 /// Whether a key with a list of words has this one.

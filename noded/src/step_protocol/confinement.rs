@@ -34,6 +34,9 @@ pub struct Confinement {
     /// What samples without cgroups count as memory.
     #[prost(enumeration = "MemoryMeasure", tag = "14001")]
     pub memory_measure: i32,
+    /// The step's memory times `VSizeFactor`; 0: virtual memory has no limit.
+    #[prost(uint64, tag = "14002")]
+    pub virtual_limit_bytes: u64,
 }
 
 /// What counts as the memory of a process (`JobAcctGatherParams`).

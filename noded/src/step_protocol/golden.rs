@@ -81,6 +81,7 @@ fn confinement() -> Vec<Sample> {
             tmp_fs: "t".into(),
             uses_pam: true,
             memory_measure: 1,
+            virtual_limit_bytes: 2,
         }),
         Sample::of(&Cgroups {
             hierarchies,

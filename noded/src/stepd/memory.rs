@@ -8,6 +8,8 @@ use muster_proto::durable::MemoryLimit;
 use super::plan::environment::ends_on_oom;
 use super::state::StepState;
 use super::task::notice;
+use crate::containment::process::Process;
+use crate::containment::{memory_meter, own_step};
 
 impl StepState {
     /// Returns whether a process of this task was killed for lack of memory. With `--oom-kill-step`, that ends the others.
@@ -21,12 +23,20 @@ impl StepState {
         is_out_of_memory
     }
 
-    /// `OverMemoryKill`: kills the step if its tasks together have more than its limit.
-    pub(super) fn enforce_memory(self: &Rc<Self>, resident_bytes: u64) {
-        let limit = self.launch.confinement.as_ref().map_or(0, |it| it.sampled_limit_bytes);
-        if limit != 0 && resident_bytes > limit && self.reached_limit.replace(Some(MemoryLimit::Step)).is_none() {
+    /// `OverMemoryKill`: kills the step if its tasks together have more than its limit, or than that of `VSizeFactor`.
+    pub(super) fn enforce_memory(self: &Rc<Self>, resident_bytes: u64, members: &[Process]) {
+        let Some(limits) = self.launch.confinement.as_ref().filter(|it| it.sampled_limit_bytes != 0) else { return };
+        self.kill_above("memory", resident_bytes, limits.sampled_limit_bytes);
+        if limits.virtual_limit_bytes != 0 {
+            let virtual_bytes = memory_meter::virtual_bytes(members.iter().filter(|it| own_step::is_program(it)));
+            self.kill_above("virtual memory", virtual_bytes, limits.virtual_limit_bytes);
+        }
+    }
+
+    fn kill_above(self: &Rc<Self>, what: &str, bytes: u64, limit: u64) {
+        if bytes > limit && self.reached_limit.replace(Some(MemoryLimit::Step)).is_none() {
             self.kill();
-            self.report(&format!("{} exceeded memory limit ({resident_bytes} > {limit}), being killed", self.name()));
+            self.report(&format!("{} exceeded {what} limit ({bytes} > {limit}), being killed", self.name()));
         }
     }
 

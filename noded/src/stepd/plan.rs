@@ -43,6 +43,8 @@ pub(crate) struct Plan {
     pub(crate) work_dir: String,
     pub(crate) umask: u32,
     pub(crate) rlimits: Vec<RLimit>,
+    /// `VSizeFactor`; 0: no limit.
+    pub(crate) virtual_limit_bytes: u64,
     pub(crate) pty: Option<(u16, u16)>,
     pub(crate) attached: bool,
     pub(crate) is_batch: bool,
@@ -141,6 +143,7 @@ impl Plan {
             } else {
                 step.exec.rlimits.clone()
             },
+            virtual_limit_bytes: launch.confinement.as_ref().map_or(0, |it| it.virtual_limit_bytes),
             pty: step.pty.then(|| (bounded(step.pty_rows, 24), bounded(step.pty_columns, 80))),
             attached: step.attached && !is_batch,
             is_batch,

@@ -39,7 +39,7 @@ pub fn main(dir: &Path) -> ExitCode {
     let mut dir = dir.to_owned();
     prepare_log();
     loop {
-        let _ = nix::sys::prctl::set_name(c"slurmstepd");
+        let _ = nix::sys::prctl::set_name(own_step::SUPERVISOR_NAME);
         service::leave();
         let (launch, charge) = match read_launch(&dir) {
             Ok(read) => read,

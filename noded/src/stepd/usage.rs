@@ -26,8 +26,9 @@ pub(super) async fn sample_loop(state: Rc<StepState>) {
 
 /// Measures the tasks now. Returns the resident memory of the step, bytes.
 fn sample(state: &Rc<StepState>) -> u64 {
-    let resident_bytes = state.tasks.sample(&own_step::members(), &state.memory_meter, state.launch.cgroups());
-    state.enforce_memory(resident_bytes);
+    let members = own_step::members();
+    let resident_bytes = state.tasks.sample(&members, &state.memory_meter, state.launch.cgroups());
+    state.enforce_memory(resident_bytes, &members);
     resident_bytes
 }
 

@@ -73,7 +73,7 @@ pub(crate) fn spawn_epilog(context: &TaskContext<'_>, program: &str, task: &Task
     spawn_after(context, task, |env| {
         let mut env = env.clone();
         env.insert(SCRIPT_CONTEXT.into(), "epilog_task".into());
-        execute(&[program.to_owned()], &env)
+        execute(&[program.to_owned()], &env, 0)
     })
 }
 
@@ -233,7 +233,7 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String], of_login: Op
     if let Some(Err(errno)) = context.stops_at_exec.then(debugger::stop_at_exec) {
         return fail(&format!("cannot stop the task for the debugger: {}", errno.desc()));
     }
-    let Some(container) = &context.enclosure.container else { return execute(argv, &env) };
+    let Some(container) = &context.enclosure.container else { return execute(argv, &env, plan.virtual_limit_bytes) };
     let ran = container.run(task.global, argv, &env);
     ran.unwrap_or_else(|e| fail(&format!("container {}: {e:#}", container.bundle)))
 }

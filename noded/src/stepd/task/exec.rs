@@ -8,14 +8,15 @@ use std::path::{Path, PathBuf};
 
 use muster_dialect::raw;
 use nix::errno::Errno;
+use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::unistd::{AccessFlags, access, execve};
 
 use super::notice;
 use crate::host::shortage;
 use crate::stepd::plan::environment::{Environment, PATH_DEFAULT};
 
-/// Returns only on failure: the error's number, which Slurm uses as exit code.
-pub(super) fn execute(argv: &[String], env: &Environment) -> i32 {
+/// Returns only on failure: the error's number, which Slurm uses as exit code. `virtual_limit_bytes`: 0 for no limit.
+pub(super) fn execute(argv: &[String], env: &Environment, virtual_limit_bytes: u64) -> i32 {
     let program = &argv[0];
     let Some(path) = find(program, env) else {
         notice::print(&notice::no_program(program, Errno::ENOENT.desc()));
@@ -28,6 +29,8 @@ pub(super) fn execute(argv: &[String], env: &Environment) -> i32 {
         notice::print(&notice::no_program(program, Errno::EINVAL.desc()));
         return Errno::EINVAL as i32;
     };
+    // Not earlier: this copy of the supervisor may be larger than the limit, and could allocate nothing more.
+    limit_virtual_memory(virtual_limit_bytes);
     let execute = || -> io::Result<Infallible> { Ok(execve(&path_c, &arguments, &variables)?) };
     let Err(failure) = shortage::retry_blocking(shortage::EXEC_WAIT_MAX, execute);
     let errno = failure.raw_os_error().map_or(Errno::UnknownErrno, Errno::from_raw);
@@ -37,6 +40,13 @@ pub(super) fn execute(argv: &[String], env: &Environment) -> i32 {
         None => notice::no_program(program, errno.desc()),
     });
     errno as i32
+}
+
+fn limit_virtual_memory(bytes: u64) {
+    if getrlimit(Resource::RLIMIT_AS).is_ok_and(|(_, hard)| (1..=hard).contains(&bytes)) {
+        // Lowering a limit cannot fail.
+        let _ = setrlimit(Resource::RLIMIT_AS, bytes, bytes);
+    }
 }
 
 /// A name without a slash is searched for in the task's own PATH, and then in its directory, as in Slurm.

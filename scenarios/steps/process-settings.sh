@@ -1,0 +1,20 @@
+#!/bin/bash
+# Keys of slurm.conf that change the processes of a step. Each has no effect until it is set.
+# slurm.conf(5) has a section for each. The answers are those of Slurm 26.05.
+# shellcheck disable=SC2016 # the tasks expand these
+. "$(dirname "$0")/../lib/scenario.sh"
+start_site steps
+
+# set_keys LINE...: replaces the lines of the call before.
+cp "$SLURM_CONF" plain.conf
+set_keys() { write_for_node slurm.conf "$(<plain.conf)" "$@"; }
+
+# VSizeFactor limits each process. With OverMemoryKill it also limits their sum.
+expect unlimited "$(as alice srun -Q --mem=100 bash -c 'ulimit -v')" "without VSizeFactor"
+set_keys VSizeFactor=150 JobAcctGatherParams=OverMemoryKill
+expect "153600 153600" "$(as alice srun -Q --mem=100 bash -c 'echo $(ulimit -Sv) $(ulimit -Hv)')" "VSizeFactor"
+submit alice --mem=1000 -o "$WORK/out" --wrap 'ulimit -v; srun -Q --mem=50 sh -c "ulimit -v"'
+await_state "$JOB" COMPLETED
+expect "1536000 76800" "$(words cat out)" "a script and its step"
+run as alice srun -n2 --mem=100 sh -c 'sleep 60 | dd bs=100M count=1'
+expect_part "exceeded virtual memory limit" "$ERR" "two buffers that are never touched"
