@@ -18,3 +18,11 @@ await_state "$JOB" COMPLETED
 expect "1536000 76800" "$(words cat out)" "a script and its step"
 run as alice srun -n2 --mem=100 sh -c 'sleep 60 | dd bs=100M count=1'
 expect_part "exceeded virtual memory limit" "$ERR" "two buffers that are never touched"
+
+# PropagatePrioProcess. The daemons have the nice value of this script, which may be too high already.
+own=$(nice)
+plus() { echo $((own + $1 > 19 ? 19 : own + $1)); }
+niced() { as alice nice -n "$1" srun -Q sh -c 'echo $(nice) $SLURM_PRIO_PROCESS'; }
+expect "$own $(plus 3)" "$(niced 3)" "without PropagatePrioProcess"
+set_keys PropagatePrioProcess=2
+expect "$(plus 3) $(plus 1)" "$(niced 3) $(niced 0)" "PropagatePrioProcess=2"

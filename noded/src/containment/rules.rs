@@ -13,7 +13,7 @@ use super::cgroup_rules::{CgroupRules, counts_in_cgroups};
 use super::processors;
 use super::security_label::SecurityLabel;
 use crate::host::topology;
-use crate::step_protocol::confinement::{Affinity, Confinement, MemoryMeasure, Processor, Runtime};
+use crate::step_protocol::confinement::{Affinity, Confinement, MemoryMeasure, NiceRule, Processor, Runtime};
 use crate::step_protocol::messages::Launch;
 
 /// Seconds between two samples if `OverMemoryKill` is set and the site takes none otherwise. Slurm's default.
@@ -33,6 +33,7 @@ pub struct ConfinementRules {
     uses_pam: bool,
     memory_measure: MemoryMeasure,
     virtual_percent: u64,
+    nice_rule: NiceRule,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
     /// The kernel's numbers of the threads to which tasks can be bound.
@@ -73,6 +74,7 @@ impl ConfinementRules {
             uses_pam: config.setting("UsePAM") == Some(&Value::Bool(true)),
             memory_measure: memory_measure(config),
             virtual_percent: number(config, "VSizeFactor"),
+            nice_rule: NiceRule::try_from(number(config, "PropagatePrioProcess") as i32).unwrap_or_default(),
             supervisor_variable,
         }
     }
@@ -129,6 +131,7 @@ impl ConfinementRules {
             uses_pam: self.uses_pam,
             memory_measure: self.memory_measure.into(),
             virtual_limit_bytes: limit_bytes.saturating_mul(self.virtual_percent) / 100,
+            nice_rule: self.nice_rule.into(),
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }

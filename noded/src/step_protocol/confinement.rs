@@ -37,6 +37,9 @@ pub struct Confinement {
     /// The step's memory times `VSizeFactor`; 0: virtual memory has no limit.
     #[prost(uint64, tag = "14002")]
     pub virtual_limit_bytes: u64,
+    /// `PropagatePrioProcess`.
+    #[prost(enumeration = "NiceRule", tag = "14003")]
+    pub nice_rule: i32,
 }
 
 /// What counts as the memory of a process (`JobAcctGatherParams`).
@@ -49,6 +52,18 @@ pub enum MemoryMeasure {
     Proportional = 1,
     /// `NoShared`: the resident set without files and shared memory.
     Unshared = 2,
+}
+
+/// Which nice value tasks get. The numbers are those of `PropagatePrioProcess`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, prost::Enumeration)]
+#[repr(i32)]
+pub enum NiceRule {
+    /// That of the node daemon.
+    Daemon = 0,
+    /// That of the command. Only root gets a lower one than the daemon has.
+    Command = 1,
+    /// That of the command, and at least one more than the daemon has.
+    AboveDaemon = 2,
 }
 
 /// The cgroups of a step, and their limits.

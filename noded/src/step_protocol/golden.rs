@@ -82,6 +82,7 @@ fn confinement() -> Vec<Sample> {
             uses_pam: true,
             memory_measure: 1,
             virtual_limit_bytes: 2,
+            nice_rule: 1,
         }),
         Sample::of(&Cgroups {
             hierarchies,

@@ -3,6 +3,7 @@
 pub(crate) mod environment;
 mod gpus;
 mod het;
+mod nice;
 pub(crate) mod streams;
 
 use std::borrow::Cow;
@@ -22,6 +23,7 @@ use muster_proto::wire::LaunchStep;
 use crate::step_protocol::messages::Launch;
 use environment::Environment;
 use gpus::StepGpus;
+use nice::Nice;
 use streams::StreamNames;
 
 use crate::job_user::JobUser;
@@ -45,6 +47,8 @@ pub(crate) struct Plan {
     pub(crate) rlimits: Vec<RLimit>,
     /// `VSizeFactor`; 0: no limit.
     pub(crate) virtual_limit_bytes: u64,
+    /// `None`: that of the node daemon.
+    pub(crate) nice: Option<Nice>,
     pub(crate) pty: Option<(u16, u16)>,
     pub(crate) attached: bool,
     pub(crate) is_batch: bool,
@@ -130,6 +134,8 @@ impl Plan {
             if is_batch { batch_program(launch, job.exec.args.clone()) } else { step_program(&step, launch)? };
         let own_or = |own: &str, job: &str| if own.is_empty() { job.to_owned() } else { own.to_owned() };
         let names = StreamNames::of(&job, &step, is_batch, facts.array_task.is_some());
+        let mut environment = environment::of_step(launch, order, &task_ids);
+        let nice = Nice::take(launch, &mut environment);
         Ok(Some(Self {
             user: JobUser::of(&job),
             work_dir: if is_batch {
@@ -144,6 +150,7 @@ impl Plan {
                 step.exec.rlimits.clone()
             },
             virtual_limit_bytes: launch.confinement.as_ref().map_or(0, |it| it.virtual_limit_bytes),
+            nice,
             pty: step.pty.then(|| (bounded(step.pty_rows, 24), bounded(step.pty_columns, 80))),
             attached: step.attached && !is_batch,
             is_batch,
@@ -154,7 +161,7 @@ impl Plan {
             },
             task_prolog: step.task_prolog.clone(),
             task_epilog: step.task_epilog.clone(),
-            environment: environment::of_step(launch, order, &task_ids),
+            environment,
             gpus: StepGpus::of(launch, order),
             login: environment::wants_login(launch.step, &job).then(|| Login::of(&job)),
             program,

@@ -11,6 +11,7 @@ use muster_proto::durable::{JobSpec, Request, StepSpec};
 use muster_proto::wire::{AttemptFacts, LaunchStep};
 
 use super::gpus::StepGpus;
+use super::nice;
 use crate::containment::own_step::{MARKER, marker};
 use crate::job_variables;
 use crate::spool::paths;
@@ -37,7 +38,10 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     set(&mut env, "MUSTER_CONF", &launch.slurm_conf);
     set(&mut env, MARKER, marker(&launch.mark, StepKey { attempt, step: launch.step }));
     set_all(&mut env, job_variables::job(&job, &facts).for_tasks());
+    // The node's value is only for a job whose command has sent none.
+    let nice_of_command = env.remove_entry(nice::VARIABLE);
     set_all(&mut env, node.variables());
+    env.extend(nice_of_command);
     env.extend(x11_variables(launch, attempt));
     set_all(&mut env, variables::topology(&facts.switches, &facts.block, &launch.node_name));
     StepGpus::of(launch, order).name_all(&mut env);

@@ -145,6 +145,9 @@ fn become_task(context: &TaskContext<'_>, task: &TaskPlan, streams: &TaskStreams
     }
     let Ok(of_login) = log_in(context, reporter) else { return LAUNCH_FAILED };
     set_rlimits(context);
+    if let Some(nice) = &plan.nice {
+        nice.apply();
+    }
     let privileged = context.plugins.init_privileged(task);
     if let Err(errno) = placed.and_then(|()| plan.user.take_identity()) {
         notice::print(&format!("{}cannot become uid {}: {}", notice::prefix(), plan.user.uid, errno.desc()));
