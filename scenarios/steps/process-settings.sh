@@ -26,3 +26,24 @@ niced() { as alice nice -n "$1" srun -Q sh -c 'echo $(nice) $SLURM_PRIO_PROCESS'
 expect "$own $(plus 3)" "$(niced 3)" "without PropagatePrioProcess"
 set_keys PropagatePrioProcess=2
 expect "$(plus 3) $(plus 1)" "$(niced 3) $(niced 0)" "PropagatePrioProcess=2"
+
+# With suspend_grace_time, SIGTSTP comes before the stop. A job that is resumed within that time is not stopped at all.
+need perl
+echo '$| = 1; $SIG{$_} = sub { print "$_[0] " } for qw(TSTP CONT USR1); print "ready "; sleep 1 while 1' >signals.pl
+is_stopped() { pgrep -u alice -r T -x perl >/dev/null; }
+suspend_with_grace() {
+  set_keys PreemptParameters=suspend_grace_time="$1"
+  submit alice -o "$WORK/grace.$1" --wrap "exec perl $WORK/signals.pl"
+  await 15 "ready " cat "grace.$1"
+  await_state "$JOB" RUNNING
+  must scontrol suspend "$JOB"
+  await 15 "ready TSTP " cat "grace.$1"
+}
+suspend_with_grace 600
+! is_stopped || wrong "the job was stopped during its grace time"
+must scontrol resume "$JOB"
+await 15 "ready TSTP CONT " cat grace.600
+cancel "$JOB"
+suspend_with_grace 2
+eventually 15 is_stopped || wrong "the job was not stopped after its grace time"
+cancel "$JOB"

@@ -34,6 +34,7 @@ pub struct ConfinementRules {
     memory_measure: MemoryMeasure,
     virtual_percent: u64,
     nice_rule: NiceRule,
+    suspend_grace_s: u32,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
     /// The kernel's numbers of the threads to which tasks can be bound.
@@ -75,6 +76,11 @@ impl ConfinementRules {
             memory_measure: memory_measure(config),
             virtual_percent: number(config, "VSizeFactor"),
             nice_rule: NiceRule::try_from(number(config, "PropagatePrioProcess") as i32).unwrap_or_default(),
+            suspend_grace_s: config
+                .preempt_parameters
+                .get("suspend_grace_time")
+                .and_then(|it| it.parse().ok())
+                .unwrap_or(0),
             supervisor_variable,
         }
     }
@@ -132,6 +138,7 @@ impl ConfinementRules {
             memory_measure: self.memory_measure.into(),
             virtual_limit_bytes: limit_bytes.saturating_mul(self.virtual_percent) / 100,
             nice_rule: self.nice_rule.into(),
+            suspend_grace_s: self.suspend_grace_s,
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }

@@ -40,6 +40,9 @@ pub struct Confinement {
     /// `PropagatePrioProcess`.
     #[prost(enumeration = "NiceRule", tag = "14003")]
     pub nice_rule: i32,
+    /// The time between SIGTSTP and the stop of a suspended step; 0: it is stopped at once.
+    #[prost(uint32, tag = "14004")]
+    pub suspend_grace_s: u32,
 }
 
 /// What counts as the memory of a process (`JobAcctGatherParams`).

@@ -83,6 +83,7 @@ fn confinement() -> Vec<Sample> {
             memory_measure: 1,
             virtual_limit_bytes: 2,
             nice_rule: 1,
+            suspend_grace_s: 4,
         }),
         Sample::of(&Cgroups {
             hierarchies,

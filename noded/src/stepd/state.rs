@@ -303,11 +303,21 @@ impl StepState {
 
     /// Freezes the step. Without cgroups, it also stops processes that were forked meanwhile, and those that their user has continued.
     async fn stop_loop(self: Rc<Self>) {
+        self.warn_of_suspension().await;
         let mut pause = STOP_AGAIN_FIRST;
         while !self.is_ending.get() && !self.launch.cgroups().is_some_and(|cgroups| cgroups.freeze(true)) {
             self.members().filter(|process| process.state != 'T').for_each(|process| process.signal(libc::SIGSTOP));
             sleep(pause).await;
             pause = (pause * 2).min(STOP_AGAIN_MAX);
+        }
+    }
+
+    /// `suspend_grace_time`: programs such as mpirun pass SIGTSTP on, or release something, before they are stopped.
+    async fn warn_of_suspension(&self) {
+        let grace_s = self.launch.confinement.as_ref().map_or(0, |it| it.suspend_grace_s);
+        if grace_s != 0 && !self.is_ending.get() {
+            self.members().filter(own_step::is_program).for_each(|process| process.signal(libc::SIGTSTP));
+            sleep(Duration::from_secs(grace_s.into())).await;
         }
     }
 
