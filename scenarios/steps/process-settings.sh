@@ -47,3 +47,12 @@ cancel "$JOB"
 suspend_with_grace 2
 eventually 15 is_stopped || wrong "the job was not stopped after its grace time"
 cancel "$JOB"
+
+# With SignalChildrenProcesses of cgroup.conf, a signal also reaches a process that has left the group of its task.
+confine SignalChildrenProcesses=yes
+submit alice --wrap "srun sh -c 'setsid perl $WORK/signals.pl >$WORK/child & exec perl $WORK/signals.pl >$WORK/task'"
+await 15 "ready ready " cat task child
+await 15 RUNNING sacct -nP -j "$JOB.0" -o state
+must scancel -s USR1 "$JOB.0"
+await 15 "ready USR1 ready USR1 " cat task child
+cancel "$JOB"

@@ -35,6 +35,7 @@ pub struct ConfinementRules {
     virtual_percent: u64,
     nice_rule: NiceRule,
     suspend_grace_s: u32,
+    signals_children: bool,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
     /// The kernel's numbers of the threads to which tasks can be bound.
@@ -81,6 +82,7 @@ impl ConfinementRules {
                 .get("suspend_grace_time")
                 .and_then(|it| it.parse().ok())
                 .unwrap_or(0),
+            signals_children: config.cgroup.settings.get("SignalChildrenProcesses") == Some(&Value::Bool(true)),
             supervisor_variable,
         }
     }
@@ -139,6 +141,7 @@ impl ConfinementRules {
             virtual_limit_bytes: limit_bytes.saturating_mul(self.virtual_percent) / 100,
             nice_rule: self.nice_rule.into(),
             suspend_grace_s: self.suspend_grace_s,
+            signals_children: self.signals_children,
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }

@@ -43,6 +43,9 @@ pub struct Confinement {
     /// The time between SIGTSTP and the stop of a suspended step; 0: it is stopped at once.
     #[prost(uint32, tag = "14004")]
     pub suspend_grace_s: u32,
+    /// `SignalChildrenProcesses`.
+    #[prost(bool, tag = "14005")]
+    pub signals_children: bool,
 }
 
 /// What counts as the memory of a process (`JobAcctGatherParams`).

@@ -84,6 +84,7 @@ fn confinement() -> Vec<Sample> {
             virtual_limit_bytes: 2,
             nice_rule: 1,
             suspend_grace_s: 4,
+            signals_children: true,
         }),
         Sample::of(&Cgroups {
             hierarchies,

@@ -342,7 +342,18 @@ impl StepState {
         match (batch_only, is_for_all) {
             (true, _) => self.tasks.live_pids().into_iter().for_each(|pid| _ = kill_process(pid, known)),
             (false, true) => self.signal_all(signal),
-            (false, false) => self.tasks.live_pids().into_iter().for_each(|pid| _ = kill_process_group(pid, known)),
+            (false, false) => self.signal_tasks(known),
         }
+    }
+
+    /// Signals the process group of each task. With `SignalChildrenProcesses`, also the programs that have left these
+    /// groups.
+    fn signal_tasks(&self, signal: rustix::process::Signal) {
+        let groups = self.tasks.live_pids();
+        if self.launch.confinement.as_ref().is_some_and(|it| it.signals_children) {
+            let is_outside = |process: &Process| groups.iter().all(|group| group.as_raw_pid() != process.group);
+            self.members().filter(own_step::is_program).filter(is_outside).for_each(|it| it.signal(signal.as_raw()));
+        }
+        groups.into_iter().for_each(|group| _ = kill_process_group(group, signal));
     }
 }
