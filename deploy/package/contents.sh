@@ -10,7 +10,7 @@ declare -A SUMMARY=(
   [muster-client]="workload manager that behaves like Slurm: sbatch, srun and the others"
   [muster-slurmctld]="workload manager that behaves like Slurm: the controller under the name slurmctld"
   [muster-slurmd]="workload manager that behaves like Slurm: the node daemon under the name slurmd"
-  [muster-libs]="workload manager that behaves like Slurm: libdrmaa, libpmi and libpmi2")
+  [muster-libs]="workload manager that behaves like Slurm: libdrmaa, libpmi, libpmi2 and libnss_slurm")
 # The package that each one needs, if that is not muster.
 declare -A BASE=([muster-slurmctld]=muster-controller [muster-slurmd]=muster-node [muster-libs]=muster-client)
 declare -A UNIT=([muster]=muster-renew.timer [muster-controller]=muster-controller.service
@@ -54,6 +54,7 @@ fill_trees() {
   put_library "$programs/libdrmaa.so" libdrmaa.so.1
   put_library "$programs/libpmi.so" libpmi.so.0
   put_library "$programs/libpmi.so" libpmi2.so.0
+  put_library "$programs/libnss_slurm.so" libnss_slurm.so.2
   # Several other packages have headers of these names.
   put muster-libs usr/include/muster "$ROOT"/{drmaa,pmi}/include/*.h
   put_notices muster muster-cli

@@ -35,7 +35,7 @@ deb_relations() {
     muster-slurmctld) echo "Conflicts: slurmctld, slurmdbd, slurm-smd-slurmctld, slurm-smd-slurmdbd" ;;
     muster-slurmd) echo "Conflicts: slurmd, slurm-smd-slurmd" ;;
     muster-libs)
-      echo "Conflicts: libpmi0, libpmi0-dev, libpmi2-0, libpmi2-0-dev, slurm-smd-libpmi0, slurm-smd-libpmi2-0, slurm-drmaa1, slurm-drmaa-dev"
+      echo "Conflicts: libpmi0, libpmi0-dev, libpmi2-0, libpmi2-0-dev, slurm-smd-libpmi0, slurm-smd-libpmi2-0, slurm-drmaa1, slurm-drmaa-dev, slurm-smd-libnss-slurm"
       echo "Provides: libpmi0, libpmi2-0"
       ;;
   esac
@@ -88,7 +88,7 @@ rpm_relations() {
     muster-client) echo "Conflicts: slurm, slurm-ohpc, slurm-contribs, slurm-contribs-ohpc" ;;
     muster-slurmctld) echo "Conflicts: slurm-slurmctld, slurm-slurmdbd, slurm-slurmctld-ohpc, slurm-slurmdbd-ohpc" ;;
     muster-slurmd) echo "Conflicts: slurm-slurmd, slurm-slurmd-ohpc" ;;
-    muster-libs) echo "Conflicts: slurm-libpmi, slurm-libpmi-ohpc, slurm-drmaa" ;;
+    muster-libs) echo "Conflicts: slurm-libpmi, slurm-libpmi-ohpc, slurm-drmaa, slurm-nss_slurm" ;;
   esac
 }
 

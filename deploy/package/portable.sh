@@ -48,7 +48,7 @@ build_programs() {
   build_rocksdb "$arch" "$sources" "$rocksdb" || return
   local build=(env "ROCKSDB_LIB_DIR=$rocksdb" ROCKSDB_STATIC=1 cargo zigbuild --locked --target "$triple.$GLIBC")
   "${build[@]}" --profile controller -p muster-controller || return
-  "${build[@]}" --release -p muster-noded -p muster-migrate -p muster-drmaa -p muster-pmi || return
+  "${build[@]}" --release -p muster-noded -p muster-migrate -p muster-drmaa -p muster-pmi -p muster-nss || return
   "${build[@]}" --profile cli -p muster-cli || return
-  install -D -t "$folder" "$target/$triple"/{controller/muster-controller,release/{muster-{noded,migrate},lib{drmaa,pmi}.so},cli/muster}
+  install -D -t "$folder" "$target/$triple"/{controller/muster-controller,release/{muster-{noded,migrate},lib{drmaa,pmi,nss_slurm}.so},cli/muster}
 }

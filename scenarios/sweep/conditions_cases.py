@@ -200,7 +200,7 @@ def scancel() -> Iterator[Case]:
 
 
 def scontrol() -> Iterator[Case]:
-    reading = "completing errnumstr getaddrs listjobs listpids liststeps pidinfo ping show version write".split()
+    reading = "completing errnumstr getaddrs getent listjobs listpids liststeps pidinfo ping show version write".split()
     verbs = table("cli/src/commands/scontrol/verb.rs", r'^ +\(\s*"(\w+)",\s+"')
     require_rows("scontrol", verbs, reading + [line.split()[0] for line, *_ in SCONTROL])
     others = "all autocomplete details federation future help hide json local oneliner quiet sibling usage verbose version yaml".split()

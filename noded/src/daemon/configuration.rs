@@ -330,6 +330,7 @@ impl Configuration {
             confinement: ConfinementRules::of(&self.config, &self.node),
             sample_s: self.config.task_sample_s,
             measures_gpus: !self.config.has_word(&muster_dialect::conf::parameters::DISABLE_GPU_ACCT),
+            enables_nss: self.config.launch_parameters.contains_key("enable_nss_slurm"),
             unkillable_s: self.config.unkillable_step_timeout_s,
             watchdog: device.map(|device| muster_noded::supervisors::WatchdogSettings { device, lease_s }),
         }

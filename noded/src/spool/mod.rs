@@ -22,6 +22,7 @@ mod login;
 
 pub(crate) mod exit_record;
 pub(crate) mod lease_file;
+pub(crate) mod nss;
 pub(crate) mod paths;
 pub(crate) mod pmix_link;
 pub(crate) mod room;

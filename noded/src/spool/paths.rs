@@ -14,6 +14,8 @@ pub(crate) const LOG: &str = "log";
 pub(crate) const LEASE: &str = "lease";
 /// In the directory of an extern step: the variables of the job's X11 display, each as `NAME=value\0`.
 pub(crate) const X11: &str = "x11";
+/// With `enable_nss_slurm`: the entries of the step's user and groups.
+pub(crate) const NSS: &str = "nss";
 /// In the directory of a step with PMIx: a link that names the step's `pmix.JOB.STEP`.
 pub(crate) const PMIX_LINK: &str = "pmix";
 

@@ -25,6 +25,7 @@ use super::state::StepState;
 use super::{connection, shutdown, supervise, usage};
 use crate::containment::cgroup::service;
 use crate::containment::{own_step, protect_supervisor};
+use crate::spool::nss::PublishedEntries;
 use crate::spool::{exit_record, paths};
 use crate::step_protocol::messages::{EXIT_CODE_1, Launch};
 
@@ -120,6 +121,7 @@ fn close_standard_streams() -> io::Result<()> {
 }
 
 fn run(inheritance: Inheritance) -> io::Result<()> {
+    let _entries = PublishedEntries::of_step(Path::new("."));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let local = tokio::task::LocalSet::new();
     runtime.block_on(local.run_until(supervise(inheritance)))

@@ -54,6 +54,8 @@ pub struct StepSettings {
     pub sample_s: u32,
     /// Whether samples include the GPUs.
     pub measures_gpus: bool,
+    /// `LaunchParameters=enable_nss_slurm`.
+    pub enables_nss: bool,
     /// Cgroups, binding and containers.
     pub confinement: ConfinementRules,
     /// `None`: the node has no watchdog, or no lease.

@@ -27,7 +27,7 @@ use crate::host::own_program::ProgramFile;
 use crate::host::{launch_error, own_program, shortage};
 use crate::spool::room::{self, ShareExceeded};
 use crate::spool::step_socket::{self, ANSWER_MAX};
-use crate::spool::{exit_record, step_directory};
+use crate::spool::{exit_record, nss, step_directory};
 use crate::step_protocol::messages::{EXIT_CODE_1, FromStep, Launch, ToStep, from_step, to_step};
 use crate::step_protocol::{read_frame, write_frame};
 
@@ -196,6 +196,9 @@ fn start_in(
     program: Option<ProgramFile>,
 ) -> io::Result<(UnixStream, i32)> {
     let lock: File = step_directory::create(dir, launch)?;
+    if context.settings().enables_nss {
+        nss::write_entries(dir, launch)?;
+    }
     // Reserves room for the pid. A full disk must be noticed before the supervisor runs.
     lock.write_all_at(b" ", 0)?;
     let flags = SocketFlags::CLOEXEC | SocketFlags::NONBLOCK;

@@ -11,6 +11,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("muster-dialect", &[]),
     ("muster-proto", &[]),
     ("muster-pmi", &[]),
+    ("muster-nss", &[]),
     ("muster-drmaa", &[]),
     ("muster-fields", &["muster-dialect", "muster-proto"]),
     ("muster-lua", &["muster-dialect", "muster-fields"]),

@@ -39,6 +39,7 @@ const VERBS: &[Verb] = &[
     ("listjobs", "list the jobs on this host", pids::jobs),
     ("liststeps", "list the steps on this host", pids::steps),
     ("pidinfo", "the job of a process on this host", super::local_node::pidinfo),
+    ("getent", "the user and the groups of each step on this host", super::getent::run),
     ("write", "write the batch script of a job, or the configuration", batch_script::run),
     ("create", "make nodes, a partition or a reservation", update::create),
     ("delete", "remove nodes, a partition or a reservation", update::delete),
@@ -52,7 +53,10 @@ const VERBS: &[Verb] = &[
 ];
 
 /// Verbs of Slurm without code.
-const NOT_BUILT: &[&str] = &["abort", "fsdampeningfactor", "getent", "schedloglevel"];
+const NOT_BUILT: &[&str] = &["abort", "fsdampeningfactor", "schedloglevel"];
+
+/// So `sh` is `show`, `to` is `top`, and `get` is `getaddrs`.
+const NEVER_SHORTENED: &[&str] = &["getent", "shutdown", "token"];
 
 /// Runs one command line, without the program's name.
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {
@@ -72,8 +76,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     }
     // `list` has always meant `listpids`.
     let wanted = if wanted.len() > 1 && "list".starts_with(&wanted) { "listp".to_owned() } else { wanted };
-    // `shutdown` and `token` are never shortened: `sh` is `show`, and `to` is `top`.
-    let is_meant = |name: &str| wanted.len() > 1 && name.starts_with(&wanted) && !matches!(name, "shutdown" | "token");
+    let is_meant = |name: &str| wanted.len() > 1 && name.starts_with(&wanted) && !NEVER_SHORTENED.contains(&name);
     let mut longer = VERBS.iter().filter(|(name, ..)| is_meant(name));
     match (longer.next(), longer.next()) {
         (Some((.., verb)), None) => verb(control, rest),

@@ -302,6 +302,7 @@ impl Place {
         let steps = StepSettings {
             fatal_xids: None,
             measures_gpus: false,
+            enables_nss: false,
             gres: Vec::new(),
             node_name: "n1".into(),
             slurm_conf: "/etc/slurm/slurm.conf".into(),
