@@ -13,10 +13,10 @@ install_pam() {
   chmod +x "$WORK/shell"
 }
 
-# log_in USER SCRIPT: the process that has opened the session runs the script, as sshd starts a shell.
+# log_in USER SCRIPT [SSH_CONNECTION]: the process that has opened the session runs the script, as sshd starts a shell.
 log_in() {
   printf '%s\n' '#!/bin/bash' "cd $WORK; PATH=$PATH" "$2" >"$WORK/shell"
-  pamtester login "$1" acct_mgmt open_session close_session
+  pamtester -E "SSH_CONNECTION=${3:-}" login "$1" acct_mgmt open_session close_session
 }
 
 # has_ended PID

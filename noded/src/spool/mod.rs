@@ -31,4 +31,4 @@ pub(crate) mod step_directory;
 pub(crate) mod step_socket;
 
 pub use directory::{Spool, SpoolError};
-pub use login::{LoginRefused, admit_login};
+pub use login::{LoginJob, LoginRefused, admit_login};
