@@ -1,4 +1,5 @@
-//! Programs of the site that run on this node as the daemon's user: prolog, epilog, health check, reboot and feature helpers.
+//! Programs of the site that run on this node as the daemon's user: prolog, epilog, health check, reboot, feature helpers,
+//! and the program for steps that cannot be killed.
 
 mod features;
 mod output;
@@ -12,7 +13,9 @@ use std::time::Duration;
 use muster_channel::outside::{Lane, PATH, programs};
 use muster_dialect::conf::{FeatureHelpers, HealthCheck, JobContainer, NamespaceScript};
 use muster_dialect::hook_variables;
+use muster_dialect::sluid::sluid;
 use muster_dialect::variables::{Node, gpus};
+use muster_model::agent::StepKey;
 use muster_proto::wire::PrepareAttempt;
 use muster_spank::Callback;
 use tracing::{info, warn};
@@ -30,11 +33,14 @@ const CONTROL_PREFIX: &str = "SPANK_";
 
 /// Threads that start the programs of one key. A path that hangs takes only a few of them.
 const STARTS_MAX: usize = 32;
+/// `UnkillableStepProgram` is killed after this time. It may wait for the same file server as the step.
+const UNKILLABLE_RUN_MAX: Duration = Duration::from_secs(300);
 
 static PROLOG: Lane = Lane::new("Prolog", STARTS_MAX);
 static EPILOG: Lane = Lane::new("Epilog", STARTS_MAX);
 static NAMESPACE_SCRIPTS: Lane = Lane::new("job_container.conf", STARTS_MAX);
 static HEALTH_CHECK: Lane = Lane::new("HealthCheckProgram", STARTS_MAX);
+static UNKILLABLE_STEP: Lane = Lane::new("UnkillableStepProgram", STARTS_MAX);
 static REBOOT: Lane = Lane::new("RebootProgram", 1);
 
 /// With `PrologFlags=Serial`, a prolog or an epilog runs only while it holds this. The others wait in the order of their arrival.
@@ -67,6 +73,8 @@ pub struct Hooks {
     pub task_prolog: Option<String>,
     /// `TaskEpilog`.
     pub task_epilog: Option<String>,
+    /// `UnkillableStepProgram`.
+    pub unkillable_step: Option<String>,
     /// They run before `prolog` and before `epilog`.
     pub plugins: NodePlugins,
     /// The namespace that each job gets after `prolog`, or the error in this host's job_container.conf.
@@ -116,6 +124,22 @@ impl HookContext<'_> {
         let limit = Duration::from_secs((*timeout_s).max(1).into());
         if let Err(why) = run(&HEALTH_CHECK, Path::new(program), &self.node_variables(), limit).await {
             warn!("HealthCheckProgram {program}: {why}");
+        }
+    }
+
+    /// Runs `UnkillableStepProgram`. As in Slurm, steps such as `batch` are named by their numbers.
+    pub(crate) async fn on_unkillable_step(&self, job_id: u32, step: StepKey) {
+        let Some(program) = &self.hooks.unkillable_step else { return };
+        let ids = [
+            ("SLURM_JOB_ID", job_id.to_string()),
+            ("SLURM_JOB_SLUID", sluid(step.attempt.sluid)),
+            ("SLURM_STEP_ID", step.step.to_string()),
+        ];
+        let mut variables = self.node_variables();
+        variables.extend(ids.map(owned));
+        info!("running UnkillableStepProgram {program}");
+        if let Err(why) = run(&UNKILLABLE_STEP, Path::new(program), &variables, UNKILLABLE_RUN_MAX).await {
+            warn!("UnkillableStepProgram {program}: {why}");
         }
     }
 

@@ -1,11 +1,16 @@
 #!/bin/bash
 # A process that SIGKILL cannot end drains its node. Its neighbour runs on, and its CPU is free once it has ended.
-# slurm.conf(5): UnkillableStepTimeout
+# UnkillableStepProgram runs once, and only for its step.
+# slurm.conf(5): UnkillableStepTimeout, UnkillableStepProgram
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/outages.sh"
 . "$SCENARIOS/lib/share.sh"
-start_site plain UnkillableStepTimeout=3 KillWait=1
+write_site_files() {
+  printf '%s\n' '#!/bin/sh' "echo \$SLURM_JOB_ID.\$SLURM_STEP_ID \$SLURM_JOB_SLUID >>$RECORDS/unkillable" >"$BIN/unkillable"
+  chmod +x "$BIN/unkillable"
+}
+start_site plain UnkillableStepTimeout=3 KillWait=1 UnkillableStepProgram=/run/scenario/bin/unkillable
 mount_share
 # This server reads a request and then waits for the share. The kernel lets no signal end such a request.
 mkdir "$DIR/upper"
@@ -26,9 +31,13 @@ must srun -w n2 true
 advised 'FAILED nodes n1: Kill task failed' \
   'see its log for the processes. Once they have ended: scontrol update NodeName=NAME State=RESUME. Or reboot it'
 await 10 "*process $(<pid) *" cat "$DIR/log/n1.out"
+await 10 "$JOB.4294967291 s?????????????" cat "$RECORDS/unkillable"
+restart_node n1
+await 20 "*listening on*listening on*" cat "$DIR/log/n1.out"
 
 wake_share
 await_state "$JOB" CANCELLED
 await 20 1/3/0/4 eval 'scontrol update NodeName=n1 State=RESUME 2>/dev/null; sinfo -h -n n1 -o %C'
 await_cure
 expect RUNNING "$(job_state "$neighbour")"
+expect 1 "$(wc -l <"$RECORDS/unkillable")" "the runs of UnkillableStepProgram"

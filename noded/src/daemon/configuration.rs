@@ -313,6 +313,7 @@ impl Configuration {
             epilog_timeout_s: scripts.epilog_timeout_s,
             task_prolog: scripts.task_prolog.clone(),
             task_epilog: scripts.task_epilog.clone(),
+            unkillable_step: self.config.unkillable_step_program.clone(),
             plugins: self.plugins(),
             job_container: self.config.job_container(&self.node).transpose(),
         };

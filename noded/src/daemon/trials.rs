@@ -67,6 +67,7 @@ fn programs(configuration: &Configuration) -> Vec<Thing> {
     things.extend(scripts.epilog.iter().map(|pattern| Thing::program("Epilog", pattern)));
     things.extend(scripts.task_prolog.iter().filter_map(|path| Thing::program_of_anybody("TaskProlog", path)));
     things.extend(scripts.task_epilog.iter().filter_map(|path| Thing::program_of_anybody("TaskEpilog", path)));
+    things.extend(config.unkillable_step_program.iter().map(|path| Thing::program("UnkillableStepProgram", path)));
     let check = &config.health_check;
     if check.interval_s != 0 || check.node_states.iter().any(|it| it == "START_ONLY" || it == "REBOOT_ONLY") {
         things.extend(check.program.iter().map(|path| Thing::program("HealthCheckProgram", path)));

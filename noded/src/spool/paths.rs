@@ -16,6 +16,8 @@ pub(crate) const LEASE: &str = "lease";
 pub(crate) const X11: &str = "x11";
 /// With `enable_nss_slurm`: the entries of the step's user and groups.
 pub(crate) const NSS: &str = "nss";
+/// It exists once `UnkillableStepProgram` was started for the step.
+pub(crate) const UNKILLABLE: &str = "unkillable";
 /// In the directory of a step with PMIx: a link that names the step's `pmix.JOB.STEP`.
 pub(crate) const PMIX_LINK: &str = "pmix";
 

@@ -17,6 +17,7 @@ mod registry;
 mod spawn;
 mod steps;
 mod stored_lease;
+mod unkillable;
 mod watch;
 mod watchdog;
 

@@ -27,7 +27,7 @@ use super::Probes;
 use super::context::{Context, StepSettings};
 use super::newest_write::NewestWrite;
 use super::steps::{Ending, News, SpoolWork, Steps};
-use super::{cleanup, namespaces, watch};
+use super::{cleanup, namespaces, unkillable, watch};
 use crate::broadcast;
 use crate::containment::daemon_children;
 use crate::file_reading::not_read;
@@ -112,6 +112,7 @@ impl Supervisors {
         self.spawn(self.context.names.of_step(step), async move {
             watch::watch(&supervisors.context, step, launch(&supervisors.context), starting, waiting).await;
             supervisors.orders().remove(&step);
+            unkillable::run_program_if_left(&supervisors.context, step).await;
         });
     }
 

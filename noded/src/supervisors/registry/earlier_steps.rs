@@ -5,7 +5,7 @@ use muster_model::agent::{FoundStep, StepKey, SupervisorState};
 use super::Supervisors;
 use crate::containment::orphaned_steps;
 use crate::spool::{exit_record, step_directory};
-use crate::supervisors::namespaces;
+use crate::supervisors::{namespaces, unkillable};
 
 impl Supervisors {
     /// All steps that an earlier run of this daemon may have begun.
@@ -50,6 +50,9 @@ impl Supervisors {
             Ok(Some(record)) => {
                 let _job = self.context.names.of_step(step).entered();
                 self.context.leases.on_exit(step, &record);
+                let context = self.context.clone();
+                let watch_remains = async move { unkillable::run_program_if_left(&context, step).await };
+                self.spawn(self.context.names.of_step(step), watch_remains);
                 SupervisorState::Exited(record)
             }
             Ok(None) if !is_locked => SupervisorState::Lost,
