@@ -24,10 +24,10 @@ use muster_spank::Plugstack;
 use tokio::sync::watch;
 use tracing::warn;
 
-use super::dynamic;
 use super::flags::Flags;
 use super::follower::is_copy;
 use super::protection::protection_of;
+use super::{dynamic, sockets};
 
 /// How long srun has to attach to a step, and to come back to it, milliseconds.
 const ATTACH_WAIT_MS: u64 = 60_000;
@@ -171,6 +171,7 @@ impl Configuration {
             ("SlurmdLogFile", self.log != newer.log),
             ("SlurmUser", old.slurm_user != new.slurm_user),
             ("gres.conf", devices::lines_of(old, &self.node.name) != devices::lines_of(new, &self.node.name)),
+            ("l3cache_as_socket or numa_node_as_socket", self.socket_unit(flags) != newer.socket_unit(flags)),
             ("TmpFS", old.tmp_fs != new.tmp_fs),
             ("AuthType", used.auth_type != wanted.auth_type),
             ("AuthAltTypes", used.accepts_both != wanted.accepts_both),
@@ -179,6 +180,10 @@ impl Configuration {
             ("TLSParameters", used.tls_parameters != wanted.tls_parameters),
         ];
         changed.into_iter().filter(|(_, changed)| *changed).map(|(name, _)| name).collect()
+    }
+
+    pub(super) fn socket_unit(&self, flags: &Flags) -> host::SocketUnit {
+        sockets::unit(Some(&self.config), flags)
     }
 
     /// Settings of the agent.

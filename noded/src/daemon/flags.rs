@@ -28,6 +28,7 @@ Usage: muster-noded [OPTIONS]
       --conf-server LIST  HOST[:PORT],... of controllers: fetch the configuration from there (or SLURM_CONF_SERVER)
       --extra TEXT        the node's Extra, which SchedulerParameters=extra_constraints reads
       --instance-id ID, --instance-type TYPE   what the node is called at its cloud provider
+      --parameters LIST   more words of SlurmdParameters: l3cache_as_socket or numa_node_as_socket; also with -C
       --token-file FILE   fetch configuration and certificate with this token of muster token create
       --listen HOST:PORT  address for srun and sbcast (default: address and port of the NodeName line)
       --spool DIR         instead of SlurmdSpoolDir
@@ -51,6 +52,7 @@ pub(super) struct Flags {
     pub(super) node_name: Option<String>,
     pub(super) dynamic: bool,
     pub(super) node_keys: NodeKeys,
+    pub(super) parameters: Option<String>,
     pub(super) labels: NodeLabels,
     pub(super) verbose: u8,
     pub(super) listen: Option<String>,
@@ -93,6 +95,7 @@ impl Flags {
                     // Slinky's operator writes the key also for a node without a topology.
                     flags.node_keys.retain(|key, value| key != "Topology" || !value.is_empty());
                 }
+                Long("parameters") => flags.parameters = Some(parser.value()?.string()?),
                 Long("extra") => flags.labels.extra = Some(parser.value()?.string()?),
                 Long("instance-id") => flags.labels.instance_id = Some(parser.value()?.string()?),
                 Long("instance-type") => flags.labels.instance_type = Some(parser.value()?.string()?),

@@ -5,12 +5,17 @@
 use muster_dialect::time;
 use muster_noded::host;
 
-pub(super) fn print(node_name: Option<&str>) -> String {
+use super::flags::Flags;
+use super::sockets;
+
+pub(super) fn print(flags: &Flags) -> String {
+    host::count_as_sockets(sockets::unit(None, flags));
     let found = host::discover("/tmp");
-    let name = node_name.map_or_else(super::configuration::short_host_name, str::to_owned);
+    let name = flags.node_name.clone().unwrap_or_else(super::configuration::short_host_name);
+    let parameters = flags.parameters.as_ref().map(|list| format!(" Parameters={list}")).unwrap_or_default();
     let up = host::boot_clock()() / 1000;
     format!(
-        "NodeName={name} CPUs={} Boards=1 SocketsPerBoard={} CoresPerSocket={} ThreadsPerCore={} RealMemory={}\nUpTime={}",
+        "NodeName={name} CPUs={} Boards=1 SocketsPerBoard={} CoresPerSocket={} ThreadsPerCore={} RealMemory={}{parameters}\nUpTime={}",
         found.cpus,
         found.sockets,
         found.cores_per_socket,

@@ -14,6 +14,7 @@ mod protection;
 mod restart;
 mod run;
 mod sackd;
+mod sockets;
 mod trials;
 
 pub(crate) use pam::main as pam;

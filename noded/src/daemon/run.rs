@@ -14,6 +14,7 @@ use muster_channel::{EarlySignals, Platform};
 use muster_model::agent::AgentOptions;
 use muster_noded::containment::protect_daemon;
 use muster_noded::devices::DeviceSearch;
+use muster_noded::host::count_as_sockets;
 use muster_noded::journal::FileJournal;
 use muster_noded::meters::HostMeters;
 use muster_noded::spool::Spool;
@@ -71,7 +72,7 @@ pub(crate) fn main() -> ExitCode {
     };
     if flags.print_hardware {
         // May wait: this is printed in place of running the daemon.
-        println!("{}", hardware_line::print(flags.node_name.as_deref()));
+        println!("{}", hardware_line::print(&flags));
         return ExitCode::SUCCESS;
     }
     // May wait: there is no session yet.
@@ -90,6 +91,7 @@ fn run(flags: &Flags) -> Result<()> {
     let path = slurm_conf(flags)?;
     let own = OwnFiles::read(&path, flags)?;
     if flags.print_devices {
+        count_as_sockets(own.configuration.socket_unit(flags));
         tracing_subscriber::fmt().without_time().with_target(false).with_writer(std::io::stderr).init();
         let search = DeviceSearch::start(&own.configuration.config, &own.configuration.node, None);
         search.inventory().iter().flat_map(muster_noded::devices::lines).for_each(|line| println!("{line}"));
@@ -105,6 +107,7 @@ fn run(flags: &Flags) -> Result<()> {
     let spool = Spool::open(&own.configuration.spool, &platform.random)?;
     let own_files = own.configuration.clone();
     let (mut configuration, progress) = own.start_with(&spool, flags)?;
+    count_as_sockets(configuration.socket_unit(flags));
     log::start(&mut configuration, &own_files, flags)?;
     protect_daemon();
     for warning in &configuration.warnings {

@@ -12,6 +12,7 @@ pub(crate) mod topology;
 
 pub use hardware::{Load, discover, discover_with_new_cpus};
 pub use identity::{boot_clock, boot_id, boot_ms, machine_hash};
+pub use topology::{SocketUnit, count_as_sockets};
 pub use troubles::{TRIALS, log_troubles_loop};
 
 pub(crate) use hardware::{load, memory_mib};

@@ -7,12 +7,29 @@ mod hwloc;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
 use nix::unistd::Pid;
 
-static THREADS: Mutex<Option<Vec<Thread>>> = Mutex::new(None);
+static KNOWN: Mutex<Known> = Mutex::new(Known { unit: SocketUnit::Package, threads: None });
+
+struct Known {
+    unit: SocketUnit,
+    /// `None` until they are needed.
+    threads: Option<Vec<Thread>>,
+}
+
+/// The part of a processor that counts as a socket. A host that has no such part has one socket.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum SocketUnit {
+    /// The whole processor.
+    Package,
+    /// `l3cache_as_socket`.
+    L3Cache,
+    /// `numa_node_as_socket`.
+    NumaNode,
+}
 
 /// One hardware thread. Sockets and cores have any numbers that tell them apart.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -25,21 +42,36 @@ pub(crate) struct Thread {
     pub(crate) domain: u32,
 }
 
+/// Sets the unit for this process. Call it before any job is bound, because the order of the cores can change with it.
+pub fn count_as_sockets(unit: SocketUnit) {
+    let mut known = known();
+    if known.unit != unit {
+        *known = Known { unit, threads: None };
+    }
+}
+
 /// All threads by socket and core, at least one. One that goes offline stays, so that running jobs keep their cores.
 pub(crate) fn threads() -> Vec<Thread> {
-    THREADS.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(read).clone()
+    let mut known = known();
+    let unit = known.unit;
+    known.threads.get_or_insert_with(|| read(unit)).clone()
 }
 
 /// Takes in the threads that have come online since the last reading.
 pub(super) fn find_more_threads() {
     if cpuset().is_ok_and(|usable| usable.len() > threads().len()) {
-        let found = read();
-        *THREADS.lock().unwrap_or_else(PoisonError::into_inner) = Some(found);
+        let unit = known().unit;
+        let found = read(unit);
+        known().threads = Some(found);
     }
 }
 
-fn read() -> Vec<Thread> {
-    let mut threads = hwloc::threads().filter(|threads| !threads.is_empty()).unwrap_or_else(from_kernel);
+fn known() -> MutexGuard<'static, Known> {
+    KNOWN.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn read(unit: SocketUnit) -> Vec<Thread> {
+    let mut threads = hwloc::threads(unit).filter(|threads| !threads.is_empty()).unwrap_or_else(|| from_kernel(unit));
     threads.sort();
     threads
 }
@@ -65,14 +97,19 @@ pub(crate) fn memory_domains() -> Vec<u32> {
     numbers("node/has_memory").unwrap_or_else(|| vec![0])
 }
 
-fn from_kernel() -> Vec<Thread> {
+fn from_kernel(unit: SocketUnit) -> Vec<Thread> {
     let with_cpus = |domain| Some((domain, numbers(&format!("node/node{domain}/cpulist"))?));
     let domains: Vec<(u32, Vec<u32>)> = numbers("node/online").into_iter().flatten().filter_map(with_cpus).collect();
     let thread = |number: u32| {
-        let first = |file| numbers(&format!("cpu/cpu{number}/topology/{file}"))?.first().copied();
+        let first = |file| numbers(&format!("cpu/cpu{number}/{file}"))?.first().copied();
         let domain = domains.iter().find(|(_, cpus)| cpus.contains(&number)).map_or(0, |(domain, _)| *domain);
-        let (socket, core) =
-            (first("core_siblings_list").unwrap_or(0), first("thread_siblings_list").unwrap_or(number));
+        let socket = match unit {
+            SocketUnit::Package => first("topology/core_siblings_list").unwrap_or(0),
+            // The caches before it are those of level 1 for data and for instructions, and that of level 2.
+            SocketUnit::L3Cache => first("cache/index3/shared_cpu_list").unwrap_or(0),
+            SocketUnit::NumaNode => domain,
+        };
+        let core = first("topology/thread_siblings_list").unwrap_or(number);
         Thread { socket, core, number, domain }
     };
     cpuset().ok().or_else(|| numbers("cpu/online")).unwrap_or_else(|| vec![0]).into_iter().map(thread).collect()
@@ -106,8 +143,11 @@ mod tests {
 
     #[test]
     fn the_kernel_has_each_thread_of_hwloc_in_the_same_numa_node() {
-        let Some(threads) = hwloc::threads() else { return println!("not tried: topology by hwloc: no libhwloc") };
-        let known: Vec<_> = from_kernel().iter().map(|thread| (thread.number, thread.domain)).collect();
+        let Some(threads) = hwloc::threads(SocketUnit::Package) else {
+            return println!("not tried: topology by hwloc: no libhwloc");
+        };
+        let known: Vec<_> =
+            from_kernel(SocketUnit::Package).iter().map(|thread| (thread.number, thread.domain)).collect();
         assert_eq!(known.len(), threads.len());
         assert!(!threads.is_empty() && threads.iter().all(|thread| known.contains(&(thread.number, thread.domain))));
     }

@@ -7,7 +7,7 @@ use std::ptr::null_mut;
 
 use libloading::Library;
 
-use super::Thread;
+use super::{SocketUnit, Thread};
 
 /// The number in the name fixes the binary interface below.
 const LIBRARY: &str = "libhwloc.so.15";
@@ -15,6 +15,7 @@ const LIBRARY: &str = "libhwloc.so.15";
 const PACKAGE: c_int = 1;
 const CORE: c_int = 2;
 const PROCESSING_UNIT: c_int = 3;
+const L3_CACHE: c_int = 6;
 const NUMA_NODE: c_int = 13;
 
 type Handle = *mut c_void;
@@ -46,7 +47,12 @@ struct Object {
 }
 
 /// The threads that this process may use. `None` if the library is missing or fails.
-pub(super) fn threads() -> Option<Vec<Thread>> {
+pub(super) fn threads(unit: SocketUnit) -> Option<Vec<Thread>> {
+    let socket_kind = match unit {
+        SocketUnit::Package => PACKAGE,
+        SocketUnit::L3Cache => L3_CACHE,
+        SocketUnit::NumaNode => NUMA_NODE,
+    };
     // SAFETY: the signatures are those of hwloc.h. The topology is used only between its load and its destruction.
     unsafe {
         let library = Library::new(LIBRARY).ok()?;
@@ -57,7 +63,7 @@ pub(super) fn threads() -> Option<Vec<Thread>> {
         if init(&mut topology) != 0 {
             return None;
         }
-        let threads = if load(topology) == 0 { read(&library, topology) } else { None };
+        let threads = if load(topology) == 0 { read(&library, topology, socket_kind) } else { None };
         destroy(topology);
         threads
     }
@@ -65,14 +71,14 @@ pub(super) fn threads() -> Option<Vec<Thread>> {
 
 /// # Safety
 /// `topology` was loaded by `library`.
-unsafe fn read(library: &Library, topology: Handle) -> Option<Vec<Thread>> {
+unsafe fn read(library: &Library, topology: Handle, socket_kind: c_int) -> Option<Vec<Thread>> {
     type ByDepth = unsafe extern "C" fn(Handle, c_int, c_uint) -> *const Object;
     // SAFETY: the signatures are those of hwloc.h. Objects live as long as their topology, and these kinds have a cpuset.
     unsafe {
         let depth = library.get::<unsafe extern "C" fn(Handle, c_int) -> c_int>(b"hwloc_get_type_depth\0").ok()?;
         let object = library.get::<ByDepth>(b"hwloc_get_obj_by_depth\0").ok()?;
         let is_set = library.get::<unsafe extern "C" fn(Handle, c_uint) -> c_int>(b"hwloc_bitmap_isset\0").ok()?;
-        let [sockets, cores, domains, units] = [PACKAGE, CORE, NUMA_NODE, PROCESSING_UNIT].map(|kind| {
+        let [sockets, cores, domains, units] = [socket_kind, CORE, NUMA_NODE, PROCESSING_UNIT].map(|kind| {
             (0..).map_while(|index| object(topology, depth(topology, kind), index).as_ref()).collect::<Vec<&Object>>()
         });
         let thread = |unit: &Object| {
