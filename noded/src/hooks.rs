@@ -18,6 +18,7 @@ use muster_dialect::variables::{Node, gpus};
 use muster_model::agent::StepKey;
 use muster_proto::wire::PrepareAttempt;
 use muster_spank::Callback;
+use rustix::process::{Signal, getpid, kill_process};
 use tracing::{info, warn};
 
 use crate::containment::daemon_children;
@@ -53,6 +54,8 @@ type Variables = Vec<(String, String)>;
 pub struct Hooks {
     /// `RebootProgram`: a command line for the shell.
     pub reboot: Option<String>,
+    /// `SlurmdParameters=shutdown_on_reboot`.
+    pub shuts_down_on_reboot: bool,
     /// helpers.conf.
     pub features: FeatureHelpers,
     /// `HealthCheckProgram`, and when it runs.
@@ -115,6 +118,11 @@ impl HookContext<'_> {
         };
         if let Err(why) = ended {
             warn!("RebootProgram {line}: {why}");
+        }
+        if self.hooks.shuts_down_on_reboot {
+            info!("shutdown_on_reboot: this daemon ends");
+            // A process may always signal itself.
+            let _ = kill_process(getpid(), Signal::TERM);
         }
     }
 

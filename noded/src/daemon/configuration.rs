@@ -308,6 +308,7 @@ impl Configuration {
         let scripts = &self.config.scripts;
         let hooks = Hooks {
             reboot: self.config.reboot_program.clone(),
+            shuts_down_on_reboot: self.config.slurmd_parameters.contains_key("shutdown_on_reboot"),
             features: self.feature_helpers(),
             health_check: self.config.health_check.clone(),
             node_cpus: self.node.cpus,
