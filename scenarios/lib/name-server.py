@@ -7,7 +7,7 @@ import sys
 
 HEADER_BYTES = 12
 FOUND, NO_SUCH_NAME = 0x8580, 0x8583
-TYPE_A = b'\0\1'
+TYPE_A, TYPE_SRV = b'\0\1', b'\0\x21'
 
 
 def reply_to(query, mode):
@@ -18,6 +18,12 @@ def reply_to(query, mode):
     records = []
     if mode == 'garbage':
         records.append(b'\xff' * 16)
+    elif mode == 'srv' and label == b'_slurmctld' and question[-4:-2] == TYPE_SRV:
+        # Each target ends with a pointer to the domain of the question. Nothing listens on the port of the first to be tried.
+        domain = struct.pack('>H', 0xc000 | HEADER_BYTES + len(b'._slurmctld._tcp'))
+        for priority, port, host in (10, 6817, b'c2'), (0, 9, b'c1'):
+            data = struct.pack('>3HB', priority, 0, port, len(host)) + host + domain
+            records.append(struct.pack('>HHHIH', 0xc000 | HEADER_BYTES, 33, 1, 60, len(data)) + data)
     elif mode == 'missing' or not re.fullmatch(rb'[a-z][1-9]', label):
         flags = NO_SUCH_NAME
     elif question[-4:-2] == TYPE_A:

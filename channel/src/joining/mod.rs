@@ -15,10 +15,12 @@ mod authority_files;
 mod discovery;
 mod error;
 mod keys;
+mod srv;
 mod token;
 
 pub use applicant::{Applicant, Enrollment, KEY_IS_REVOKED, TOKEN_IS_VOID, conf_servers};
 pub use authority_files::{Installed, find_authority_key, install_trust, store_next_key};
 pub use error::JoinError;
 pub use keys::{HostKeys, Owners, RENEW_DAYS, is_due, rename_controller, renew_controller};
+pub use srv::conf_servers_in_dns;
 pub use token::JoinToken;

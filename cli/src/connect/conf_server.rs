@@ -1,13 +1,28 @@
-//! `SLURM_CONF_SERVER`: a command fetches the configuration from a controller, and stores nothing.
+//! `SLURM_CONF_SERVER`, or SRV records in DNS: a command fetches the configuration from a controller, and stores nothing.
 
-use muster_channel::joining::{Applicant, JoinError, conf_servers};
+use std::sync::LazyLock;
+
+use muster_channel::joining::{Applicant, JoinError, conf_servers, conf_servers_in_dns};
 use muster_channel::{Home, KeyFiles, Platform};
 
-/// Path and text of the files in force. `None`: the variable is not set, or another one names a file.
-pub(super) fn fetch() -> Option<Result<Vec<(String, String)>, JoinError>> {
+/// A command reads its configuration several times, and waits for name servers only once.
+static IN_DNS: LazyLock<Option<String>> = LazyLock::new(|| conf_servers_in_dns(&Home::of_host()));
+
+/// The controllers to ask, and what has named them. `None`: this command reads a file.
+pub(crate) fn servers() -> Option<(String, &'static str)> {
     let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-    let servers =
-        variable("SLURM_CONF_SERVER").filter(|_| variable("SLURM_CONF").or(variable("MUSTER_CONF")).is_none())?;
+    if variable("SLURM_CONF").or(variable("MUSTER_CONF")).is_some() {
+        return None;
+    }
+    match variable("SLURM_CONF_SERVER") {
+        Some(list) => Some((list, "SLURM_CONF_SERVER")),
+        None => Some((IN_DNS.clone()?, "_slurmctld._tcp")),
+    }
+}
+
+/// Path and text of the files in force. `None`: this command reads a file.
+pub(super) fn fetch() -> Option<Result<Vec<(String, String)>, JoinError>> {
+    let (servers, _) = servers()?;
     let ask = || {
         let applicant = Applicant {
             home: Home::of_host(),

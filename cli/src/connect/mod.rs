@@ -6,7 +6,7 @@ mod client;
 mod clock;
 mod cluster_list;
 mod clusters;
-mod conf_server;
+pub(crate) mod conf_server;
 mod moves;
 mod ping;
 mod process;

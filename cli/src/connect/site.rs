@@ -107,7 +107,8 @@ impl Site {
     }
 
     fn fetched(parse: impl Fn(&dyn conf::Source, &str) -> conf::Parsed) -> Option<Result<Self, SiteError>> {
-        let unreadable = |why: String| SiteError::Unreadable { path: "SLURM_CONF_SERVER".to_owned(), why };
+        let (_, source) = super::conf_server::servers()?;
+        let unreadable = |why: String| SiteError::Unreadable { path: source.to_owned(), why };
         Some(super::conf_server::fetch()?.map_err(|why| unreadable(why.to_string())).and_then(|files| {
             let parsed = parse(&conf::Stored(&files), files.first().map_or("", |(path, _)| path));
             let config = parsed.config.ok_or_else(|| unreadable("its configuration is too new".to_owned()))?;

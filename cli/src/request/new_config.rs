@@ -57,10 +57,10 @@ pub(crate) fn parse_version(version: &ConfigText) -> Parsed {
     conf::parse(&conf::Stored(&texts(version)), version.files.as_ref().map_or("", ConfigFiles::root))
 }
 
-/// Whether this host has only what `muster join` has stored, or what `SLURM_CONF_SERVER` sends.
+/// Whether this host has only what `muster join` has stored, or what a controller sends to each command.
 pub(crate) fn is_copy(path: &str) -> bool {
-    let (path, has_server) = (std::path::Path::new(path), std::env::var_os("SLURM_CONF_SERVER").is_some());
-    path == Home::of_host().conf_copy() || (has_server && !path.exists())
+    let path = std::path::Path::new(path);
+    path == Home::of_host().conf_copy() || (!path.exists() && crate::connect::conf_server::servers().is_some())
 }
 
 /// Puts the files of this host whose root is `path` in force, and says what has changed.

@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use muster_channel::joining::{Applicant, Enrollment, JoinError, JoinToken, Owners, conf_servers, is_due};
+use muster_channel::joining::{
+    Applicant, Enrollment, JoinError, JoinToken, Owners, conf_servers, conf_servers_in_dns, is_due,
+};
 use muster_channel::outside::Lane;
 use muster_channel::tls::{Role, Tls};
 use muster_channel::{Home, KeyFiles, Platform};
@@ -24,6 +26,18 @@ const RETRY_MAX: Duration = Duration::from_secs(60);
 
 /// A renewal tries one controller after the other, so it may be long.
 static CERTIFICATE: Lane = Lane::new("certificate", 1).hangs_after(Duration::from_secs(120));
+
+/// Adds the controllers that DNS names as `--conf-server`, if nothing else gives this host a configuration.
+///
+/// Blocks: it asks name servers.
+pub(super) fn with_servers_of_dns(flags: &Flags) -> Flags {
+    let has_option = flags.config.is_some() || flags.conf_server.is_some() || flags.token_file.is_some();
+    let has_variable = ["SLURM_CONF", "SLURM_CONF_SERVER"].iter().any(|name| std::env::var_os(name).is_some());
+    if has_option || has_variable {
+        return flags.clone();
+    }
+    Flags { conf_server: conf_servers_in_dns(&Home::of_host()), ..flags.clone() }
+}
 
 /// Fetches the files if `--token-file`, `--conf-server` or `SLURM_CONF_SERVER` says so, and then returns true. If no
 /// controller answers, the files of an earlier start are used.

@@ -88,7 +88,7 @@ pub(crate) fn main() -> ExitCode {
 /// Blocks: it reads and writes files before the session begins.
 fn run(flags: &Flags) -> Result<()> {
     let early = EarlySignals::catch()?;
-    let path = slurm_conf(flags)?;
+    let path = slurm_conf(&joined::with_servers_of_dns(flags))?;
     let own = OwnFiles::read(&path, flags)?;
     if flags.print_devices {
         count_as_sockets(own.configuration.socket_unit(flags));
