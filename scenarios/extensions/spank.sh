@@ -22,6 +22,8 @@ printf '#!/bin/sh\n#SBATCH --colour=blue -o out\necho $OF_STEP\nsrun printenv OF
 await_state "$(new_job alice job)" COMPLETED
 expect "blue / blue" "$(without_step_waits out | one_line)"
 expect "init(user) init_post_opt(user) exit(user)" "$(traced allocator)"
+must salloc -Q --colour=red sbatch --wait -o inner.out --wrap 'printenv OF_STEP'
+expect red "$(<inner.out)" "a job that is submitted in a job has its options"
 expect "red green" "$(srun -Ql --colour=red printenv OF_STEP : --colour=green printenv OF_STEP | sort | cut -c4- | xargs)"
 expect_part $'by plugins:\n      --colour=NAME           paint the job\n' "$(salloc --help)"
 run srun --colour=none true

@@ -18,9 +18,7 @@ use crate::connect::{Client, Here, Refusal, Reporter, Site, SiteError, Variables
 pub(crate) fn begin(table: &Table, words: &[String]) -> Result<(Vec<Parsed>, Reporter, Result<Site, SiteError>), u8> {
     let site = Site::read();
     let (mut components, reporter) = read(&plugins::load(table, site.as_ref().ok())?, words)?;
-    if table.command == "srun" {
-        plugins::inherit(&mut components);
-    }
+    plugins::inherit(&mut components);
     // sbatch has more options in its script.
     if table.command != "sbatch" {
         plugins::give_options(&components, reporter)?;
@@ -97,11 +95,7 @@ pub(crate) fn into_jobs(
 
 /// Sets the variables that follow from the options of each component, if there are several.
 pub(crate) fn name_options(drafts: &[Draft], out: &mut Variables) {
-    name_each(drafts, out, |draft, own| {
-        draft.name_options(own);
-        draft.name_gpus(own);
-        draft.name_memory(own);
-    });
+    name_each(drafts, out, Draft::name_allocation);
 }
 
 /// Sets `NAME_HET_GROUP_n` for what `name` sets for each component, if there are several.

@@ -46,7 +46,7 @@ pub(crate) use line::split_line;
 pub(crate) use report::report;
 pub(crate) use task_options::forget_binding;
 pub(crate) use transfer::TransferOptions;
-pub(crate) use variables::{MEMORY_VARIABLES, forget_memory};
+pub(crate) use variables::{MEMORY_VARIABLES, forget_memory, name_memory};
 pub(crate) use x11::X11Forwarding;
 
 #[cfg(test)]

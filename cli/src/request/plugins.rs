@@ -56,7 +56,7 @@ pub(super) fn options() -> impl Iterator<Item = &'static Opt> {
     added().iter().map(|(opt, _)| opt)
 }
 
-/// Adds the options of the job or step around this srun, unless it has its own.
+/// Adds the options of the job or step around this command, unless it has its own.
 pub(crate) fn inherit(components: &mut [Parsed]) {
     for (opt, option) in added() {
         let names = [option.variable(), format!("{OF_JOB}{}", option.variable())];

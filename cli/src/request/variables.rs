@@ -2,9 +2,14 @@
 
 use muster_dialect::raw;
 use muster_fields::request::{gpu_count, tres_per_task};
+use muster_proto::durable::Request;
 
 use super::draft::Draft;
 use crate::connect::{ExportError, Here, Variables};
+
+/// Options of a job that its steps take over as they were written, and their variables.
+const PASSED_ON: [(&str, &str); 3] =
+    [("acctg-freq", "SLURM_ACCTG_FREQ"), ("gpu-freq", "SLURM_GPU_FREQ"), ("network", "SLURM_NETWORK")];
 
 impl Draft {
     /// The environment of a job, from `--export`, `--export-file` and other options.
@@ -18,18 +23,12 @@ impl Draft {
             None => mine.exported(&export),
         };
         forget_memory(&mut out);
+        forget_cpus_per_task(&mut out);
         self.name_options(&mut out);
         self.name_gpus(&mut out);
-        let per_task = gpu_count(&self.job.request.tres_per_task);
-        if self.step.gpu_bind.is_empty() && per_task != 0 {
-            out.set("SLURM_TRES_BIND", format!("gres/gpu:per_task:{per_task}"));
-        }
         out.set("SLURM_SUBMIT_DIR", here.directory.as_str());
         out.set("SLURM_SUBMIT_HOST", here.host.as_str());
         out.set("SLURM_PRIO_PROCESS", here.nice.to_string());
-        if let Some(hint) = &self.client.hint {
-            out.set("SLURM_HINT", hint.as_str());
-        }
         if let Some(text) = self.client.export_text.as_ref().filter(|text| !text.eq_ignore_ascii_case("ALL")) {
             out.set("SLURM_EXPORT_ENV", text.as_str());
         }
@@ -69,6 +68,7 @@ impl Draft {
                 out.set("SLURM_DIST_PLANESIZE", size);
             }
         }
+        self.name_passed_on(out);
         self.name_task_options(out);
         self.name_plugin_options(out);
         if request.distribution == "arbitrary" && !request.required_nodes.is_empty() {
@@ -79,12 +79,34 @@ impl Draft {
         }
     }
 
+    /// Options that `srun` reads back from the environment of its job.
+    fn name_passed_on(&self, out: &mut Variables) {
+        for (option, name) in PASSED_ON {
+            if let Some(Some(value)) = self.values.get(option) {
+                out.set(name, value.as_str());
+            }
+        }
+        if self.client.is_srun {
+            return;
+        }
+        if let Some(hint) = &self.client.hint {
+            out.set("SLURM_HINT", hint.as_str());
+        }
+        if self.values.contains_key("oom-kill-step") {
+            let is_on = self.job.exec.task_options.as_ref().is_some_and(|options| options.oom_kill_step);
+            out.set("SLURM_OOM_KILL_STEP", u8::from(is_on).to_string());
+        }
+    }
+
     /// GPUs that were asked for: of a job, since what a step asks for is not named.
     pub(crate) fn name_gpus(&self, out: &mut Variables) {
         let request = &self.job.request;
+        let per_task = gpu_count(&request.tres_per_task);
         if !self.step.gpu_bind.is_empty() {
             out.set("SLURM_GPU_BIND", self.step.gpu_bind.as_str());
             out.set("SLURM_TRES_BIND", format!("gres/gpu:{}", self.step.gpu_bind));
+        } else if per_task != 0 {
+            out.set("SLURM_TRES_BIND", format!("gres/gpu:per_task:{per_task}"));
         }
         let options = request.options();
         let counts = [
@@ -105,14 +127,21 @@ impl Draft {
         }
     }
 
-    /// Memory that was asked for. An salloc does not name what a default gives.
-    pub(crate) fn name_memory(&self, out: &mut Variables) {
-        let request = &self.job.request;
-        let memory = [("SLURM_MEM_PER_NODE", request.mem_per_node_mib), ("SLURM_MEM_PER_CPU", request.mem_per_cpu_mib)];
-        for (name, mib) in memory {
-            if let Some(mib) = mib {
-                out.set(name, mib.to_string());
-            }
+    /// The variables of a job that `salloc` or `srun` asks for. The node adds the memory of a batch job.
+    pub(crate) fn name_allocation(&self, out: &mut Variables) {
+        forget_memory(out);
+        self.name_options(out);
+        self.name_gpus(out);
+        name_memory(&self.job.request, out);
+    }
+}
+
+/// Memory that a job has asked for. As in Slurm, neither a default nor `--mem=0` is named.
+pub(crate) fn name_memory(request: &Request, out: &mut Variables) {
+    let memory = [("SLURM_MEM_PER_NODE", request.mem_per_node_mib), ("SLURM_MEM_PER_CPU", request.mem_per_cpu_mib)];
+    for (name, mib) in memory {
+        if let Some(mib @ 1..) = mib {
+            out.set(name, mib.to_string());
         }
     }
 }
@@ -123,6 +152,15 @@ pub(crate) const MEMORY_VARIABLES: [&str; 3] = ["SLURM_MEM_PER_CPU", "SLURM_MEM_
 /// A job that is submitted by a job must not inherit that job's memory: `srun` refuses two kinds of it.
 pub(crate) fn forget_memory(variables: &mut Variables) {
     MEMORY_VARIABLES.into_iter().for_each(|name| _ = variables.remove(name));
+}
+
+/// A batch job that is submitted by a job has one CPU for each task unless it asks for more. With the outer job's number,
+/// its steps would not fit.
+fn forget_cpus_per_task(variables: &mut Variables) {
+    if variables.get("SLURM_CPUS_PER_TASK").is_some() {
+        variables.set("SLURM_CPUS_PER_TASK", "1");
+    }
+    variables.remove("SLURM_TRES_PER_TASK");
 }
 
 /// `a100:2` of `gres:gpu:a100:2`.

@@ -108,10 +108,7 @@ async fn allocate(
     for (name, value) in LAUNCHERS.into_iter().filter(|(name, _)| mine.get(name).is_none()) {
         environment.set(name, value);
     }
-    crate::request::forget_memory(&mut environment);
-    draft.name_options(&mut environment);
-    draft.name_gpus(&mut environment);
-    draft.name_memory(&mut environment);
+    draft.name_allocation(&mut environment);
     het::name_options(&drafts, &mut environment);
     let program = Program::choose(operands, site, &mine);
     let command = job_command(client.no_shell, operands);

@@ -155,7 +155,8 @@ async fn launch(
             };
             reporter.verbose(&format!("Nodes {} are ready for job", granted.info.nodes));
             granted.report(reporter);
-            let step = step.sized_by(&granted);
+            let mut step = step.sized_by(&granted);
+            step.name_memory_of(&granted);
             let (code, wait_status) = step::run_in(site, reach, step, &granted, &client, &mut signals, reporter).await;
             give_back(&reach.client, granted.sluid, wait_status).await;
             code

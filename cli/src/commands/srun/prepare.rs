@@ -11,7 +11,7 @@ use super::streams::{Streams, StreamsError};
 use super::terminal;
 use super::{background, inherited};
 use crate::connect::{Here, Propagate, Reach, Reporter, Site, Variables, captured, os_error};
-use crate::request::{Draft, Granted, Source, directory, filter, from_environment};
+use crate::request::{Draft, Granted, Source, directory, filter, forget_memory, from_environment, name_memory};
 
 /// The step's id is the cluster's to give.
 const STEP_ID_NEXT: u32 = u32::MAX;
@@ -186,6 +186,15 @@ impl StepDraft {
         self.spec.max_nodes = 0;
         self.spec.ntasks = self.spec.min_nodes.saturating_mul(self.spec.ntasks_per_node.max(1));
         self
+    }
+
+    /// Names the job's memory for a step that cannot inherit it. A submit filter may have changed what srun asked for.
+    pub(super) fn name_memory_of(&mut self, job: &Granted) {
+        let Some(spec) = job.info.row.as_ref().and_then(|row| row.spec.as_ref()) else { return };
+        if job.info.names_memory && spec.request.mem_per_gres_mib == 0 {
+            forget_memory(&mut self.environment);
+            name_memory(&spec.request, &mut self.environment);
+        }
     }
 
     /// This step and the further ones.
@@ -377,13 +386,22 @@ fn check_pty(spec: &mut StepSpec) {
 fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside) -> Variables {
     let mine = Variables::of_this_process();
     let mut out = mine.exported(&draft.client.export.clone().unwrap_or_default());
-    draft.name_options(&mut out);
     if *inside == Inside::Nothing {
+        draft.name_allocation(&mut out);
         out.set("SLURM_SUBMIT_DIR", here.directory.as_str());
         out.set("SLURM_SUBMIT_HOST", here.host.as_str());
-        if let Some(gpus) = draft.job.request.tres_per_job.strip_prefix("gres:gpu:") {
-            out.set("SLURM_GPUS", gpus.replace("gres:gpu:", ""));
+        // The node sets it to the name that the job has got.
+        out.remove("SLURM_JOB_NAME");
+    } else {
+        draft.name_options(&mut out);
+        if !draft.step.name.is_empty() || out.get("SLURM_JOB_NAME").is_none() {
+            out.set("SLURM_JOB_NAME", spec.name.as_str());
         }
+    }
+    if spec.gpu_bind.is_empty() {
+        out.remove("SLURMD_TRES_BIND");
+    } else {
+        out.set("SLURMD_TRES_BIND", format!("gres/gpu:{}", spec.gpu_bind));
     }
     if let Inside::Job { nodes, .. } = inside
         && spec.distribution.is_empty()
@@ -394,7 +412,7 @@ fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside) -> 
         out.set("SLURM_LABELIO", "1");
     }
     out.set("SLURMD_DEBUG", if spec.narrated { "3" } else { "2" });
-    out.set("SRUN_DEBUG", (3 + draft.client.verbose).to_string());
+    out.set("SRUN_DEBUG", if draft.client.quiet { 2 } else { 3 + draft.client.verbose }.to_string());
     out
 }
 

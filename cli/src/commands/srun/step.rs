@@ -62,10 +62,17 @@ pub(super) async fn run_inside(
     {
         granted(job_id, now).report(reporter);
     }
-    if !step.is_sized() {
-        match job_now(&reach.client, job_id).await {
-            Ok(now) => step = step.sized_from_outside(&granted(job_id, now)),
+    let is_outside = !has_variables_of(job_id);
+    if is_outside || !step.is_sized() {
+        let job = match job_now(&reach.client, job_id).await {
+            Ok(now) => granted(job_id, now),
             Err(refusal) => return expired(job_id, &refusal, reporter),
+        };
+        if is_outside {
+            step.name_memory_of(&job);
+        }
+        if !step.is_sized() {
+            step = step.sized_from_outside(&job);
         }
     }
     run_of(site, reach, step, JobRef { job_id, sluid: 0 }, client, signals, reporter).await.0
@@ -228,7 +235,11 @@ async fn make(
 
 /// Whether a node has started this process as a part of the job.
 fn is_task_of(job_id: u32) -> bool {
-    std::env::var_os("SLURMD_NODENAME").is_some() && std::env::var("SLURM_JOB_ID") == Ok(job_id.to_string())
+    std::env::var_os("SLURMD_NODENAME").is_some() && has_variables_of(job_id)
+}
+
+fn has_variables_of(job_id: u32) -> bool {
+    std::env::var("SLURM_JOB_ID") == Ok(job_id.to_string())
 }
 
 async fn job_now(client: &Client, job_id: u32) -> Result<JobNow, Refusal> {

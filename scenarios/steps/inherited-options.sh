@@ -1,0 +1,30 @@
+#!/bin/bash
+# What a task learns about its job in each way of starting it, and what commands inside a job take over from it.
+# srun(1): OUTPUT ENVIRONMENT VARIABLES, --exclusive, --ignore-signals; slurm.conf(5): SrunPortRange. Seen on Slurm 26.05.
+. "$(dirname "$0")/../lib/scenario.sh"
+need perl
+start_site steps SrunPortRange=23000-23001 LaunchParameters=srun_exclusive_allocation
+
+# named PATTERN COMMAND...: the variables of the task whose names match after SLURM_, in one line.
+named() { "${@:2}" env 2>/dev/null | sed -nE "s/^SLURM_($1)=/\1=/p" | sort | xargs; }
+
+# The memory of the job is named, in one form, also for a step from outside. A default and --mem=0 are not.
+MEMORY='MEM_PER_[A-Z]+'
+expect MEM_PER_NODE=800 "$(SLURM_MEM_PER_CPU=77 named "$MEMORY" srun --mem=800)" "srun with its own job"
+end_step
+expect MEM_PER_CPU=200 "$(named "$MEMORY" srun --mem-per-cpu=200)"
+expect "CPUS_PER_GPU=2 MEM_PER_GPU=300" "$(named "$MEMORY|CPUS_PER_GPU" srun -G1 --mem-per-gpu=300 --cpus-per-gpu=2)"
+expect "|" "$(named "$MEMORY" srun)|$(named "$MEMORY" salloc --mem=0)" "a default, and all memory"
+submit root --mem=800 -n4 -N1 -J outer
+await_state "$JOB" RUNNING
+in_job() { srun --jobid="$JOB" -n1 "$@"; }
+expect MEM_PER_NODE=800 "$(named "$MEMORY" in_job --mem=50)" "a step from outside"
+
+# The steps of an allocation have its options.
+OPTIONS=(--hint=nomultithread --oom-kill-step --acctg-freq=task=1 --network=x)
+expect "ACCTG_FREQ=task=1 HINT=nomultithread NETWORK=x OOM_KILL_STEP=1" \
+  "$(named 'ACCTG_FREQ|HINT|NETWORK|OOM_KILL_STEP' salloc "${OPTIONS[@]}" srun)"
+
+# A job that a job submits has its own number of CPUs for each task, so its steps fit.
+must salloc -c2 sbatch --wait -o inner.out --wrap 'srun printenv SLURM_CPUS_PER_TASK'
+expect 1 "$(without_step_waits inner.out)" "the inner job"
