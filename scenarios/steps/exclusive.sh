@@ -27,3 +27,4 @@ expect PENDING "$(job_state "$b")" "another user's job"
 w=$(new_job alice -p whole -w n3 -o out2 --wrap 'echo $SLURM_CPUS_ON_NODE')
 await_end "$w"
 expect 8 "$(cat out2)" "partition with OverSubscribe=EXCLUSIVE"
+expect 1 "$(srun -Q -w n4 --exclusive=mcs printenv SLURM_CPUS_ON_NODE)" "without MCSPlugin, --exclusive=mcs shares the node"

@@ -28,3 +28,7 @@ expect "ACCTG_FREQ=task=1 HINT=nomultithread NETWORK=x OOM_KILL_STEP=1" \
 # A job that a job submits has its own number of CPUs for each task, so its steps fit.
 must salloc -c2 sbatch --wait -o inner.out --wrap 'srun printenv SLURM_CPUS_PER_TASK'
 expect 1 "$(without_step_waits inner.out)" "the inner job"
+
+# Only the plain --exclusive implies --exact, and on this site not even that.
+cpus() { in_job "$@" printenv SLURM_CPUS_ON_NODE 2>/dev/null; }
+expect "4 1 4" "$(cpus --exclusive) $(cpus --exclusive --exact) $(cpus --exclusive=allocation)"

@@ -74,7 +74,8 @@ impl Draft {
                 return Err(two_cpu_counts());
             }
             "job-name" => self.step.name.clone_from(&self.job.name),
-            "exclusive" => self.step.exclusive = true,
+            // The forms with a word only say with whom the job shares nodes.
+            "exclusive" => self.step.exclusive = matches!(given.text(), "" | "1"),
             "open-mode" => self.client.open_mode_given = true,
             "gres" | "gpus-per-node" => {
                 let (client, list) = (&mut self.client, &mut self.job.request.tres_per_node);

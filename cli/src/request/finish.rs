@@ -27,6 +27,7 @@ impl Draft {
     /// Options that do not go together, or that the configuration does not allow.
     pub(crate) fn into_job(mut self, here: &Here, site: &Site, command: Command) -> Result<JobSpec, OptionError> {
         self.check_invalid_dependency(site)?;
+        self.check_mcs(site)?;
         if (1..self.job.timing.begin_ms).contains(&self.job.timing.deadline_ms) {
             return Err(OptionError::Refused("Incompatible begin and deadline time specification".into()));
         }
@@ -68,6 +69,15 @@ impl Draft {
             exec: Exec { args: command.args, work_dir, umask: umask(here), rlimits: captured(&propagate), ..job.exec },
             ..job
         })
+    }
+
+    /// On a site with `MCSPlugin`, a user of `--exclusive=mcs` relies on a separation that Muster does not make.
+    fn check_mcs(&self, site: &Site) -> Result<(), OptionError> {
+        let is_asked = matches!(self.values.get("exclusive"), Some(Some(word)) if word.eq_ignore_ascii_case("mcs"));
+        if is_asked && site.config.plugins("MCSPlugin").iter().any(|name| name != "none") {
+            return Err(OptionError::NotBuilt("exclusive=mcs (with MCSPlugin)".into()));
+        }
+        Ok(())
     }
 
     /// A job cannot ask to stay in the queue if the site ends all jobs whose dependency can never be satisfied.

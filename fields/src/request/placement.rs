@@ -40,7 +40,7 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(
         ALL,
         Opt::long("exclusive", Optional)
-            .about("user|mcs|topo", "share neither nodes with other jobs nor CPUs with other steps"),
+            .about("user|mcs|topo|allocation", "share neither nodes with other jobs nor CPUs with other steps"),
     )
     .variables(&["SBATCH_EXCLUSIVE", "SALLOC_EXCLUSIVE", "SLURM_EXCLUSIVE"])
     .parsed(exclusive),
@@ -190,10 +190,11 @@ fn update_nodes(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
 
 fn exclusive(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
     job.request.set_sharing(match input.text().to_ascii_lowercase().as_str() {
-        "" | "1" => Sharing::Exclusive,
+        "" | "1" | "allocation" => Sharing::Exclusive,
         "user" => Sharing::User,
         "topo" => Sharing::Topo,
-        "mcs" => return Err(OptionError::NotBuilt(format!("exclusive={}", input.text()))),
+        // Without `MCSPlugin` no job has a label that keeps it from another.
+        "mcs" => Sharing::Partition,
         _ => return Err(OptionError::Specification("exclusive")),
     });
     Ok(())

@@ -124,7 +124,7 @@ impl StepDraft {
             // The list has chosen the nodes of the job, and may have been a pool.
             spec.nodes.clear();
         }
-        sizing::apply(&mut spec, draft, &site.config, is_inside);
+        sizing::apply(&mut spec, draft, is_inside);
         let launch = Launch::plan(draft, site, &mut spec)?;
         background::check(draft, &spec, is_inside)?;
         check_containment(&spec, site)?;
@@ -275,6 +275,7 @@ fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, sit
     }
     spec.cpus_per_task = request.cpus_per_task.max(1);
     spec.cpus_per_task_set = request.cpus_per_task_set;
+    spec.exclusive &= !site.config.launch_parameters.contains_key("srun_exclusive_allocation");
     spec.exact |= spec.exclusive || draft.is_given("cpus-per-task", Source::CommandLine);
     spec.nodes.clone_from(&request.required_nodes);
     spec.excluded_nodes.clone_from(&request.excluded_nodes);

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use muster_dialect::conf::Config;
 use muster_dialect::hostlist;
 use muster_dialect::tres::GPU;
 use muster_fields::request::gpu_count;
@@ -101,7 +100,7 @@ pub(super) fn nodes_left(spec: &StepSpec, of_job: &str) -> u32 {
 }
 
 /// Completes a step that has its devices. In a job of its own, most of these options have already sized the job.
-pub(super) fn apply(spec: &mut StepSpec, draft: &Draft, config: &Config, is_inside: bool) {
+pub(super) fn apply(spec: &mut StepSpec, draft: &Draft, is_inside: bool) {
     let (request, options) = (&draft.job.request, draft.job.request.options());
     let is_given = |name| draft.is_given(name, Source::CommandLine);
     let has_gpus = !spec.without_gres && !draft.client.interactive;
@@ -121,8 +120,7 @@ pub(super) fn apply(spec: &mut StepSpec, draft: &Draft, config: &Config, is_insi
     } else {
         // Here --exclusive means whole nodes. As in Slurm, it also implies --exact if the tasks are counted.
         let counts_tasks = is_given("ntasks") || is_given("ntasks-per-node");
-        let keeps_whole_nodes = config.launch_parameters.contains_key("srun_exclusive_allocation");
-        let implies_exact = request.sharing() == Sharing::Exclusive && counts_tasks && !keeps_whole_nodes;
+        let implies_exact = request.sharing() == Sharing::Exclusive && counts_tasks && spec.exclusive;
         spec.exact = draft.step.exact || implies_exact || is_given("cpus-per-task");
         spec.exclusive = false;
     }
