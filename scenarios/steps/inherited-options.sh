@@ -32,3 +32,13 @@ expect 1 "$(without_step_waits inner.out)" "the inner job"
 # Only the plain --exclusive implies --exact, and on this site not even that.
 cpus() { in_job "$@" printenv SLURM_CPUS_ON_NODE 2>/dev/null; }
 expect "4 1 4" "$(cpus --exclusive) $(cpus --exclusive --exact) $(cpus --exclusive=allocation)"
+
+# Each step that runs has a port of its own, on which its first task can listen.
+LISTEN='$port = $ENV{SLURM_SRUN_COMM_PORT}; $| = 1;
+  $ENV{SLURM_PROCID} or $socket = IO::Socket::INET->new(LocalPort => $port, Listen => 1) or die $!;
+  print "$port $ENV{SLURM_STEP_LAUNCHER_PORT}\n"'
+srun --jobid="$JOB" -n1 --overlap \
+  sh -c 'echo $SLURM_SRUN_COMM_PORT; until [ -e go ]; do sleep 0.1; done' >first 2>/dev/null &
+await 15 '2300[01]' cat first
+other=$((23000 + 23001 - $(<first)))
+expect "$other $other $other $other" "$(srun -N2 perl -MIO::Socket::INET -e "$LISTEN" 2>/dev/null | xargs)" "the other port"

@@ -251,7 +251,7 @@ impl Run {
         let printed = start(directory, &words);
         let mut asked: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
         for request in std::mem::take(&mut *requests.lock().expect("no holder of this lock panics")) {
-            let text = format!("{request:#?}");
+            let text = without_ports(&format!("{request:#?}"));
             let kind = text.split('(').next().unwrap_or_default().to_owned();
             asked.entry(kind).or_default().extend(text.lines().map(|line| line.trim().to_owned()));
         }
@@ -278,6 +278,11 @@ impl Run {
         }
         changes.into_iter().collect::<Vec<_>>().join(" ")
     }
+}
+
+/// Each step has another port in its variables.
+fn without_ports(text: &str) -> String {
+    text.split("_PORT=").map(|part| part.trim_start_matches(|letter: char| letter.is_ascii_digit())).collect()
 }
 
 /// Names of fields in lines of `{:#?}`, without those that every command line or process changes.

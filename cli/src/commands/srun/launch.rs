@@ -77,8 +77,6 @@ impl Launch {
 
     /// Completes the environment of the tasks.
     pub(super) fn name(&self, spec: &StepSpec, mut environment: Variables) -> Variables {
-        // Programs expect these variables, but no node ever connects to srun.
-        ["SLURM_SRUN_COMM_PORT", "SLURM_STEP_LAUNCHER_PORT"].into_iter().for_each(|name| environment.set(name, "0"));
         if spec.pty {
             environment.set("SLURM_PTY_PORT", "0");
             environment.set("SLURM_PTY_WIN_COL", spec.pty_columns.to_string());

@@ -24,6 +24,7 @@ mod mpir;
 mod multi_prog;
 pub(super) mod node;
 pub(super) mod output;
+mod port;
 mod prepare;
 mod sent_input;
 mod sizing;

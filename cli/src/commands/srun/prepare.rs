@@ -202,12 +202,11 @@ impl StepDraft {
         [self].into_iter().chain(self.further.iter().map(|(_, step)| step))
     }
 
-    /// Tells the tasks of all parts the address of this host.
-    pub(super) fn set_launch_address(&mut self, address: &str) {
-        self.environment.set("SLURM_LAUNCH_NODE_IPADDR", address);
-        self.environment.set("SLURM_SRUN_COMM_HOST", address);
+    /// Sets a variable for the tasks of all parts.
+    pub(super) fn set_for_all_tasks(&mut self, name: &str, value: &str) {
+        self.environment.set(name, value);
         for (_, part) in &mut self.further {
-            part.set_launch_address(address);
+            part.set_for_all_tasks(name, value);
         }
     }
 

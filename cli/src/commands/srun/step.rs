@@ -10,6 +10,7 @@ use muster_proto::wire::{JobNow, MakeStep, StepMade, WaitJob, reply, request, wa
 
 use super::console::Console;
 use super::ending::{EndSignal, ask_for_end};
+use super::port::StepPort;
 use super::prepare::{Inside, StepDraft};
 use super::{background, multi_prog};
 use crate::connect::{Client, Reach, Refusal, Reporter, Site, failed, send_ahead, unexpected};
@@ -106,6 +107,10 @@ async fn run_of(
         reporter.error(&lines);
         return (failed(), FAILED);
     }
+    let port = StepPort::choose(&site.config);
+    for name in ["SLURM_SRUN_COMM_PORT", "SLURM_STEP_LAUNCHER_PORT"] {
+        step.set_for_all_tasks(name, &port.as_ref().map_or(0, |port| port.number).to_string());
+    }
     let made = tokio::select! {
         made = make(site, &reach.client, &mut step, of, reporter) => made,
         signal = signals.deadly() => {
@@ -191,7 +196,8 @@ async fn make(
 ) -> Result<StepMade, Refusal> {
     // Not earlier: without a name service, the request for an allocation has to fail first.
     if let Some(address) = site.own_address().await {
-        step.set_launch_address(&address);
+        step.set_for_all_tasks("SLURM_LAUNCH_NODE_IPADDR", &address);
+        step.set_for_all_tasks("SLURM_SRUN_COMM_HOST", &address);
     }
     let mut wanted = request_for(client, step, of).await?;
     for (sluid, part) in &mut step.further {
