@@ -34,11 +34,20 @@ cpus() { in_job "$@" printenv SLURM_CPUS_ON_NODE 2>/dev/null; }
 expect "4 1 4" "$(cpus --exclusive) $(cpus --exclusive --exact) $(cpus --exclusive=allocation)"
 
 # Each step that runs has a port of its own, on which its first task can listen.
+# shellcheck disable=SC2016 # Perl expands it
 LISTEN='$port = $ENV{SLURM_SRUN_COMM_PORT}; $| = 1;
   $ENV{SLURM_PROCID} or $socket = IO::Socket::INET->new(LocalPort => $port, Listen => 1) or die $!;
   print "$port $ENV{SLURM_STEP_LAUNCHER_PORT}\n"'
-srun --jobid="$JOB" -n1 --overlap \
+# shellcheck disable=SC2016 # the task expands it
+srun --jobid="$JOB" -n1 --overlap --ignore-signals=TERM,USR1 \
   sh -c 'echo $SLURM_SRUN_COMM_PORT; until [ -e go ]; do sleep 0.1; done' >first 2>/dev/null &
 await 15 '2300[01]' cat first
 other=$((23000 + 23001 - $(<first)))
 expect "$other $other $other $other" "$(srun -N2 perl -MIO::Socket::INET -e "$LISTEN" 2>/dev/null | xargs)" "the other port"
+
+# srun neither acts on a signal that it ignores, nor passes it on.
+kill -TERM $! && kill -USR1 $!
+expect 4 "$(cpus --overlap)"
+touch go
+wait $!
+expect 0 $? "--ignore-signals"

@@ -1,5 +1,6 @@
 //! Options that stay on this side of the wire.
 
+use muster_dialect::signal;
 use muster_fields::request::{OptionError, number};
 
 use super::draft::{Draft, GivenOption};
@@ -54,6 +55,7 @@ pub(super) fn apply(draft: &mut Draft, given: GivenOption<'_>) -> Result<bool, O
         "no-bell" => client.bell = false,
         "disable-status" => client.disable_status = true,
         "quit-on-interrupt" => client.quit_on_interrupt = true,
+        "ignore-signals" => client.ignored_signals = ignored_signals(text)?,
         "interactive" => client.interactive = true,
         // The most that may start a step. There is one.
         "threads" => {
@@ -77,9 +79,23 @@ fn propagate(text: &str) -> Result<Propagate, OptionError> {
 }
 
 fn kill_signal(value: Option<&str>) -> Result<u8, OptionError> {
-    value.map_or(Ok(15), |text| {
-        muster_dialect::signal::parse(text).map_err(|_| OptionError::Specification("kill-command"))
-    })
+    value.map_or(Ok(15), |text| signal::parse(text).map_err(|_| OptionError::Specification("kill-command")))
+}
+
+/// srun(1) lets a user ignore only the signals that srun would act on or pass to its tasks.
+fn ignored_signals(list: &str) -> Result<Vec<u8>, OptionError> {
+    if list.is_empty() {
+        return Err(OptionError::Usage("--ignore-signals requires at least one signal".into()));
+    }
+    let number = |word: &str| {
+        let invalid = |_| OptionError::Usage(format!("Invalid signal name or number: {word}"));
+        let number = signal::parse(word).map_err(invalid)?;
+        match signal::name_or_number(number).as_str() {
+            "INT" | "QUIT" | "TERM" | "HUP" | "USR1" | "USR2" => Ok(number),
+            name => Err(OptionError::Refused(format!("Signal {name} cannot be ignored"))),
+        }
+    };
+    list.split(',').map(number).collect()
 }
 
 fn root_only(option: &'static str, id: Option<u32>) -> Result<u32, OptionError> {

@@ -59,6 +59,8 @@ pub(crate) struct ClientSide {
     pub x11: Option<X11Nodes>,
     pub disable_status: bool,
     pub quit_on_interrupt: bool,
+    /// `srun --ignore-signals`, by number.
+    pub ignored_signals: Vec<u8>,
     pub open_mode_given: bool,
     /// The command line has `--tres-per-task=cpu=`.
     pub has_cpus_of_tres: bool,

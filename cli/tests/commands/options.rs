@@ -167,6 +167,7 @@ const LATER: &[(&str, &str)] = &[
     ("srun --bcast-exclude", "with --bcast and --send-libs"),
     ("srun --disable-status", "at Ctrl-C"),
     ("srun --epilog", "after the step"),
+    ("srun --ignore-signals", "when srun gets a signal"),
     ("srun --parsable", "when the step of --async is made"),
     ("srun --quit-on-interrupt", "at Ctrl-C"),
     ("srun --compress", "with --bcast"),

@@ -87,6 +87,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         Opt::short('K', "kill-command", Optional).about("signal", "end the command when the allocation ends"),
     )
     .variables(&["SALLOC_KILL_CMD"]),
+    option(RUN, Opt::long("ignore-signals", Required).about("list", "signals that srun neither acts on nor passes on")),
     option(RUN, Opt::short('K', "kill-on-bad-exit", Optional).about("0|1", "end the step when a task fails"))
         .variables(&["SLURM_KILL_BAD_EXIT"]),
     option(

@@ -53,12 +53,6 @@ pub(super) const FIELDS: &[RequestField] = &[
     ),
     option(
         RUN,
-        Opt::long("ignore-signals", Required)
-            .about("list", "signals that srun leaves alone")
-            .refused("srun passes signals on to its tasks"),
-    ),
-    option(
-        RUN,
         Opt::short('Z', "no-allocate", No)
             .about("", "run without an allocation; for administrators only")
             .refused("nothing runs without a job"),

@@ -121,7 +121,7 @@ async fn allocate(
         Ok(jobs) => jobs,
         Err(bad) => return report(&bad, reporter),
     };
-    let Ok(mut signals) = Signals::install() else {
+    let Ok(mut signals) = Signals::install(&[]) else {
         reporter.error("signals cannot be waited for");
         return 1;
     };

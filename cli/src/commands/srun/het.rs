@@ -12,8 +12,8 @@ use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on};
 use crate::request::{Draft, Granted, Signals, X11Forwarding, give_back, het, obtain, report};
 
 /// Options that srun carries out once for the whole step. Those of the first component count.
-const OF_WHOLE_STEP: [&str; 7] =
-    ["immediate", "input", "kill-on-bad-exit", "mpi", "quit-on-interrupt", "test-only", "wait"];
+const OF_WHOLE_STEP: [&str; 8] =
+    ["ignore-signals", "immediate", "input", "kill-on-bad-exit", "mpi", "quit-on-interrupt", "test-only", "wait"];
 
 /// Whether the command line has several components, or names one.
 pub(super) fn is_meant(lines: &[Parsed]) -> bool {
@@ -129,7 +129,7 @@ impl HetRun<'_> {
             steps.push((job, if step.is_sized() { step } else { step.sized_by(job) }));
             drafts.push(draft);
         }
-        Ok(self.launch(&drafts[0], steps, &mut self.signals()?).await.0)
+        Ok(self.launch(&drafts[0], steps, &mut self.signals(&drafts[0])?).await.0)
     }
 
     /// Parts that share a job do not inherit its nodes. One without a size has one node.
@@ -164,7 +164,7 @@ impl HetRun<'_> {
         }
         let x11 = X11Forwarding::plan(&drafts, srun.site).map_err(refuse)?;
         block_on(async {
-            let mut signals = srun.signals()?;
+            let mut signals = srun.signals(&drafts[0])?;
             let first =
                 obtain(client, job, components, &wishes, &mut signals, reporter).await.map_err(|denied| denied.0)?;
             let jobs = het::own_components(client, &first, reporter).await?;
@@ -201,8 +201,8 @@ impl HetRun<'_> {
         Ok((draft, step))
     }
 
-    fn signals(&self) -> Result<Signals, u8> {
-        Signals::install()
+    fn signals(&self, first: &Draft) -> Result<Signals, u8> {
+        Signals::install(&first.client.ignored_signals)
             .map_err(|_| report(&OptionError::Refused("signals cannot be waited for".into()), self.reporter))
     }
 

@@ -138,7 +138,7 @@ async fn launch(
     here: &Here,
     reporter: Reporter,
 ) -> u8 {
-    let Ok(mut signals) = Signals::install() else {
+    let Ok(mut signals) = Signals::install(&draft.client.ignored_signals) else {
         reporter.error("signals cannot be waited for");
         return 1;
     };

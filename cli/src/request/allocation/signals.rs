@@ -16,11 +16,13 @@ pub(crate) struct Signals {
     alarm: Signal,
     resize: Signal,
     resume: Signal,
+    /// `--ignore-signals`, by number. Their handlers are installed too, and have no effect.
+    ignored: Vec<u8>,
 }
 
 impl Signals {
-    /// Takes them over.
-    pub(crate) fn install() -> io::Result<Self> {
+    /// Takes them over. Those that are `ignored` are never returned.
+    pub(crate) fn install(ignored: &[u8]) -> io::Result<Self> {
         Ok(Self {
             interrupt: signal(SignalKind::interrupt())?,
             quit: signal(SignalKind::quit())?,
@@ -31,11 +33,35 @@ impl Signals {
             alarm: signal(SignalKind::alarm())?,
             resize: signal(SignalKind::window_change())?,
             resume: signal(SignalKind::from_raw(libc_sigcont()))?,
+            ignored: ignored.to_vec(),
         })
     }
 
     /// The next signal, by number.
     pub(crate) async fn next(&mut self) -> i32 {
+        loop {
+            let number = self.receive().await;
+            if !self.is_ignored(number) {
+                return number;
+            }
+        }
+    }
+
+    /// The next that is meant to end the command.
+    pub(crate) async fn deadly(&mut self) -> i32 {
+        loop {
+            let number = self.receive_deadly().await;
+            if !self.is_ignored(number) {
+                return number;
+            }
+        }
+    }
+
+    fn is_ignored(&self, number: i32) -> bool {
+        self.ignored.iter().any(|ignored| i32::from(*ignored) == number)
+    }
+
+    async fn receive(&mut self) -> i32 {
         use nix::sys::signal::Signal as S;
         tokio::select! {
             _ = self.interrupt.recv() => S::SIGINT as i32,
@@ -50,8 +76,7 @@ impl Signals {
         }
     }
 
-    /// The next that is meant to end the command.
-    pub(crate) async fn deadly(&mut self) -> i32 {
+    async fn receive_deadly(&mut self) -> i32 {
         use nix::sys::signal::Signal as S;
         tokio::select! {
             _ = self.interrupt.recv() => S::SIGINT as i32,
