@@ -82,6 +82,11 @@ impl<'a> Reader<'a> {
         if self.word_ahead("uts") {
             return self.read_epoch();
         }
+        self.read_parts()
+    }
+
+    /// Days and times of day, up to the end of the text. A later one replaces an earlier one.
+    fn read_parts(mut self) -> Result<EpochSeconds, Failed> {
         while self.at < self.text.len() {
             match self.text[self.at] {
                 c if c.is_ascii_whitespace() || c == b'-' || c == b'T' => self.at += 1,
@@ -98,7 +103,7 @@ impl<'a> Reader<'a> {
         digits.trim_end().parse().ok().filter(|seconds| (0..=latest()).contains(seconds)).ok_or(self.at)
     }
 
-    /// `now`, `now+3`, `now + 3 days`.
+    /// `now`, `now+3`, `now + 3 days`. A time of day or a day after the unit replaces that part: `now+3daysT09:30`.
     fn read_now(mut self) -> Result<EpochSeconds, Failed> {
         self.at += 3;
         let after = self.at;
@@ -118,11 +123,15 @@ impl<'a> Reader<'a> {
         self.skip(|c| c.is_ascii_whitespace());
         let unit = self.read_unit().ok_or(number_at)?;
         self.skip(|c| c.is_ascii_whitespace());
-        if self.at < self.text.len() {
-            return Err(self.at);
-        }
         let then = count.checked_mul(unit * sign).and_then(|delta| self.now.checked_add(delta));
-        then.filter(|t| (0..=latest()).contains(t)).ok_or(number_at)
+        let then = then.filter(|t| (0..=latest()).contains(t)).ok_or(number_at)?;
+        if self.at == self.text.len() {
+            return Ok(then);
+        }
+        let wall_clock = self.zone.to_datetime(Timestamp::from_second(then).map_err(|_| number_at)?);
+        self.day = Some(Day::Exact(wall_clock.date()));
+        self.time = Some(wall_clock.time());
+        self.read_parts()
     }
 
     /// Seconds of the unit at hand; 1 at the end of the text.
