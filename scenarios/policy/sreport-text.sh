@@ -24,3 +24,18 @@ expect "" "$(sreport -nP user top start=2001-01-01 end=2001-01-02)"
 run sreport cluster bogus
 expect 1 $RC "exit code"
 expect_part "Not valid report bogus" "$OUT$ERR"
+
+# Reports of jobs have the present hour too, and can select and count jobs.
+add_account lab
+add_user alice lab
+must as alice srun -w n1 -n2 sleep 2
+two=$(sacct -nX -u alice -o jobid | xargs)
+must as alice srun -w n2 sleep 2
+sizes() { sreport -nP job sizes start=today end=tomorrow format=account "$@" | xargs; }
+expect_match "root\|[2-9]\|([4-9]|1[0-9])\|[0-9]+\|100.00%" "$(sizes -t seconds grouping=2)" "CPU seconds"
+count() { sizes PrintJobCount grouping=2 "$@" | cut -d'|' -f2,3; }
+expect "1|1 0|1 1|0 1|1" "$(count) $(count jobs="$two") $(count nodes='n[2-3]') $(count gid="$(id -g alice)")"
+expect "1|1" "$(count partitions="$(sacct -nPX -j "$two" -o partition)")"
+expect "" "$(count partitions=nosuch)$(count gid=5)$(count users=bob)$(count end=11:00)"
+expect_part $'Units are in number of jobs ran\n'"$L"$'\nCluster|Account|1 CPUs|2 CPUs|Total Count|' \
+  "$(sreport -P job sizes start=today end=tomorrow grouping=individual PrintJobCount)"

@@ -139,13 +139,21 @@ pub(super) fn columns(kind: ReportKind, is_tree: bool, name: &str) -> Vec<Column
 
 /// The columns of `sizesbyaccount` after those that were asked for.
 pub(super) fn size_columns(conditions: &Conditions) -> Vec<Column<ReportColumn>> {
+    let titles = size_titles(conditions);
+    let all = titles.iter().enumerate().map(|(at, title)| column(title, 13, Take::Time(at)));
+    all.chain([column("Total Count", 11, Take::Total), column("% of cluster", 12, Take::Part)]).collect()
+}
+
+fn size_titles(conditions: &Conditions) -> Vec<String> {
+    if let Some(sizes) = &conditions.individual_sizes {
+        return sizes.iter().map(|size| format!("{size} CPUs")).collect();
+    }
     let sizes = sizes(conditions);
     let title = |at: usize| {
         let from = if at == 0 { 0 } else { sizes[at - 1] };
         sizes.get(at).map_or_else(|| format!(">= {from} CPUs"), |next| format!("{from}-{} CPUs", next - 1))
     };
-    let all = (0..=sizes.len()).map(|at| column(&title(at), 13, Take::Time(at)));
-    all.chain([column("Total Count", 11, Take::Total), column("% of cluster", 12, Take::Part)]).collect()
+    (0..=sizes.len()).map(title).collect()
 }
 
 fn column(header: &str, width: usize, take: Take) -> Column<ReportColumn> {

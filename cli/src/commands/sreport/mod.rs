@@ -6,12 +6,15 @@
 
 mod columns;
 mod conditions;
+mod jobs;
 mod kind;
 mod page;
 mod query;
 mod rows;
 mod sums;
 mod units;
+
+use std::collections::BTreeSet;
 
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::options::tables::SREPORT;
@@ -37,7 +40,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         reporter.error("interactive mode: not supported by this version");
         return 1;
     }
-    let query = match ReportQuery::read(options, now_ms()) {
+    let mut query = match ReportQuery::read(options, now_ms()) {
         Ok(query) => query,
         Err(error) => return error.report(reporter),
     };
@@ -51,7 +54,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         return 1;
     }
     match clusters(site, &query, reporter) {
-        Ok(clusters) => clusters.exit_code(block_on(ask(&clusters, &query, options, reporter))),
+        Ok(clusters) => clusters.exit_code(block_on(ask(&clusters, &mut query, options, reporter))),
         Err(code) => code,
     }
 }
@@ -66,14 +69,11 @@ fn clusters(site: Site, query: &ReportQuery, reporter: Reporter) -> Result<Clust
     Clusters::connect(sites.inspect_err(|why| reporter.error(why)).map_err(|_| 1)?, reporter)
 }
 
-async fn ask(clusters: &Clusters, query: &ReportQuery, options: Options<'_>, reporter: Reporter) -> u8 {
-    let mut all = Vec::new();
-    for (_, reach) in &clusters.answering {
-        match sums(reach, query).await {
-            Ok(sums) => all.push(ClusterRows::new(query, &sums, &reach.cluster)),
-            Err(refusal) => return refusal.report(reporter, &refusal.text),
-        }
-    }
+async fn ask(clusters: &Clusters, query: &mut ReportQuery, options: Options<'_>, reporter: Reporter) -> u8 {
+    let all = match cluster_rows(clusters, query).await {
+        Ok(all) => all,
+        Err(refusal) => return refusal.report(reporter, &refusal.text),
+    };
     match page(query, &all, options) {
         Ok((text, unknown)) => {
             unknown.iter().for_each(|name| reporter.bare(&format!(" Unknown field '{name}'")));
@@ -84,11 +84,39 @@ async fn ask(clusters: &Clusters, query: &ReportQuery, options: Options<'_>, rep
     }
 }
 
+async fn cluster_rows(clusters: &Clusters, query: &mut ReportQuery) -> Result<Vec<ClusterRows>, Refusal> {
+    if query.conditions.individual_sizes.is_some() {
+        return rows_by_individual_sizes(clusters, query).await;
+    }
+    let mut all = Vec::new();
+    for (_, reach) in &clusters.answering {
+        all.push(ClusterRows::new(query, &sums(reach, query).await?, &reach.cluster));
+    }
+    Ok(all)
+}
+
+/// The columns depend on the jobs of all clusters, so their sums are kept until the last one has answered.
+async fn rows_by_individual_sizes(clusters: &Clusters, query: &mut ReportQuery) -> Result<Vec<ClusterRows>, Refusal> {
+    let (mut all, mut sizes) = (Vec::new(), BTreeSet::new());
+    for (_, reach) in &clusters.answering {
+        let sums = sums(reach, query).await?;
+        sizes.extend(rows::of_wanted_jobs(&sums, &query.conditions).map(|(subject, _)| subject.cpus));
+        all.push((sums, &reach.cluster));
+    }
+    query.conditions.individual_sizes = Some(sizes.into_iter().collect());
+    Ok(all.iter().map(|(sums, cluster)| ClusterRows::new(query, sums, cluster)).collect())
+}
+
 async fn sums(reach: &Reach, query: &ReportQuery) -> Result<Sums, Refusal> {
     let mut reservations = Vec::new();
     if query.kind == ReportKind::Reservations {
         let (series, start_ms, end_ms) = (Series::Reservations.into(), query.start_s * 1_000, query.end_s * 1_000);
         reservations = reach.client.records(ListRecords { series, start_ms, end_ms }).await?.records;
     }
-    Ok(Sums::new(reach.client.usage(query.question()).await?, reservations, query))
+    let mut report = reach.client.usage(query.question()).await?;
+    if query.jobs_from_s < query.end_s {
+        let of_jobs = jobs::totals(reach, &query.conditions, query.jobs_from_s..query.end_s, &report.tres).await?;
+        report.totals.extend(of_jobs);
+    }
+    Ok(Sums::new(report, reservations, query))
 }

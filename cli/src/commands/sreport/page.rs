@@ -167,7 +167,10 @@ fn head(query: &ReportQuery) -> String {
     };
     let of = if query.tres.is_empty() && query.kind != ReportKind::Reservations { "CPU " } else { "TRES " };
     let (what, of) = if query.kind.is_of_sizes() { ("Time", "") } else { ("Usage", of) };
-    let unit = format!("{what} reported in {}", query.units.title(of));
+    let unit = match query.conditions.counts_jobs {
+        true => "Units are in number of jobs ran".to_owned(),
+        false => format!("{what} reported in {}", query.units.title(of)),
+    };
     let line = "-".repeat(LINE);
     format!("{line}\n{title} {period}{length}\n{unit}\n{line}\n")
 }

@@ -18,6 +18,8 @@ pub(super) struct ReportQuery {
     /// Whole hours, seconds since the epoch.
     pub(super) start_s: u64,
     pub(super) end_s: u64,
+    /// The usage before this time comes from the sums, and the rest from the records of jobs.
+    pub(super) jobs_from_s: u64,
     pub(super) units: Units,
     /// `-T`; empty: CPUs.
     pub(super) tres: Vec<String>,
@@ -40,11 +42,19 @@ impl ReportQuery {
         let (start, end) =
             (at(conditions.start.as_deref(), seconds("00:00", today - 1)?)?, at(conditions.end.as_deref(), today)?);
         let hour = |at| u64::try_from(date::hour_start(at, &zone())).unwrap_or(0);
+        let (start_s, end_s) = (hour(start), hour(end).max(hour(start) + HOUR_S));
+        let jobs_from_s = match kind.is_of_sizes() {
+            true if conditions.needs_jobs() => start_s,
+            true => hour(now).clamp(start_s, end_s),
+            false => end_s,
+        };
+        let units = Units::read(options.text("time", ""))?;
         Ok(Self {
             kind,
-            start_s: hour(start),
-            end_s: hour(end).max(hour(start) + HOUR_S),
-            units: Units::read(options.text("time", ""))?,
+            start_s,
+            end_s,
+            jobs_from_s,
+            units: if conditions.counts_jobs { Units::JOBS } else { units },
             tres: options.words("tres", "SREPORT_TRES"),
             complaints: std::mem::take(&mut conditions.unknown),
             conditions,
@@ -56,7 +66,7 @@ impl ReportQuery {
         let is_of_keys = matches!(self.kind, UsersByWckey | WckeysByUser | JobSizesByWckey | JobSizesByAccountAndWckey);
         ReportUsage {
             start_s: self.start_s,
-            end_s: self.end_s,
+            end_s: self.jobs_from_s,
             by_wckey: is_of_keys || !self.conditions.wckeys.is_empty(),
             by_size: self.kind.is_of_sizes(),
             by_qos: self.kind == AccountsByQos || !self.conditions.qos.is_empty(),

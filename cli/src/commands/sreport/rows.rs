@@ -145,16 +145,27 @@ fn utilization(sums: &Sums) -> ReportRow {
 
 /// The sizes at which the columns begin, without the first one.
 pub(super) fn sizes(conditions: &Conditions) -> Vec<u32> {
-    conditions.grouping.clone().unwrap_or_else(|| SIZES.to_vec())
+    match &conditions.individual_sizes {
+        Some(sizes) => sizes.iter().skip(1).copied().collect(),
+        None => conditions.grouping.clone().unwrap_or_else(|| SIZES.to_vec()),
+    }
+}
+
+/// The usage that a report of job sizes shows.
+pub(super) fn of_wanted_jobs<'a>(
+    sums: &'a Sums,
+    conditions: &'a Conditions,
+) -> impl Iterator<Item = &'a (UsageSubject, Amounts)> {
+    sums.used
+        .iter()
+        .filter(move |(it, _)| is_wanted(&conditions.users, &it.user) && sums.is_within(&it.account, conditions))
 }
 
 /// A row for each account, workload key, or pair of them.
 fn job_sizes(kind: ReportKind, sums: &Sums, conditions: &Conditions) -> Vec<ReportRow> {
     let sizes = sizes(conditions);
     let mut rows: BTreeMap<(&str, &str), Vec<Amounts>> = BTreeMap::new();
-    let is_meant =
-        |it: &UsageSubject| is_wanted(&conditions.users, &it.user) && sums.is_within(&it.account, conditions);
-    for (subject, used) in sums.used.iter().filter(|(subject, _)| is_meant(subject)) {
+    for (subject, used) in of_wanted_jobs(sums, conditions) {
         let column = sizes.iter().filter(|size| subject.cpus >= **size).count();
         let wckey = if kind == ReportKind::JobSizes { "" } else { &subject.wckey };
         let accounts = match kind {

@@ -33,6 +33,9 @@ impl Units {
     /// Only a part.
     pub(super) const PERCENT: Self = Self { amount: None, is_part: true };
 
+    /// Plain numbers.
+    pub(super) const JOBS: Self = Self { amount: Some(("Jobs", 1)), is_part: false };
+
     /// "CPU Minutes", "Percentage of Total", "TRES Hours/Percentage of Total". `of`: "CPU ".
     pub(super) fn title(self, of: &str) -> String {
         match (self.amount, self.is_part) {
