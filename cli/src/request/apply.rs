@@ -13,6 +13,10 @@ type Group = fn(&mut Draft, GivenOption<'_>) -> Result<bool, OptionError>;
 
 const GROUPS: [Group; 4] = [hint::apply, step_options::apply, task_options::apply, client::apply];
 
+/// As in Slurm, an empty value of these options asks for nothing. Scripts write them with a variable that may be unset.
+const MAY_BE_EMPTY: [&str; 8] =
+    ["acctg-freq", "core-spec", "gres-flags", "nice", "priority", "segment", "tres-bind", "wait-all-nodes"];
+
 impl Draft {
     /// Takes the options of one source, in their order.
     ///
@@ -28,6 +32,9 @@ impl Draft {
     /// Its value is wrong, or it is not built.
     pub(crate) fn apply(&mut self, name: &'static str, value: Option<&str>, source: Source) -> Result<(), OptionError> {
         if self.apply_plugin_option(name, value) {
+            return Ok(());
+        }
+        if value == Some("") && MAY_BE_EMPTY.contains(&name) {
             return Ok(());
         }
         let given = GivenOption { name, value, source };
@@ -47,9 +54,10 @@ impl Draft {
         Err(OptionError::NotBuilt(name.to_owned()))
     }
 
-    /// Returns the value if the user gave a file that has it.
+    /// Returns the value to use in place of the given one, such as the content of a file.
     fn before_setting(&self, given: GivenOption<'_>) -> Result<Option<String>, OptionError> {
         match (given.name, given.text()) {
+            ("dependency", "0") => Ok(Some(String::new())),
             ("gres", "help") => Err(gres_help()),
             ("gres-flags", flags) if !self.client.is_srun && flags.split(',').any(|it| it == "allow-task-sharing") => {
                 Err(OptionError::Usage("--gres-flags=allow-task-sharing is only used with srun.".into()))

@@ -27,7 +27,7 @@ impl LaunchOptions {
             "prolog" => self.prolog = Some(text.to_owned()),
             "epilog" => self.epilog = Some(text.to_owned()),
             "bcast" => self.broadcast = Some(text.to_owned()),
-            "treewidth" => self.tree_width = Some(if text == "off" { u32::MAX } else { number(name, text)? }),
+            "treewidth" => self.tree_width = Some(tree_width(text)?),
             "preserve-env" => self.preserve_env = true,
             "slurmd-debug" => self.narrated = !["0", "quiet", "fatal", "error"].contains(&text),
             "whole" => self.whole = true,
@@ -36,4 +36,11 @@ impl LaunchOptions {
         }
         Ok(true)
     }
+}
+
+fn tree_width(text: &str) -> Result<u32, OptionError> {
+    if text == "off" {
+        return Ok(u32::MAX);
+    }
+    number("treewidth", text).map_err(|_| OptionError::Usage(format!("Invalid --treewidth value: {text}")))
 }

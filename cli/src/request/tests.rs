@@ -145,3 +145,9 @@ fn a_hint_is_named_in_the_jobs_environment() {
     let environment = draft.environment(&Variables::of(&[]), &here).expect("no file is read");
     assert_eq!(environment.get("SLURM_HINT"), Some("multithread"));
 }
+
+#[test]
+fn an_empty_value_of_some_options_asks_for_nothing() {
+    let empty = ["--gres-flags=", "--nice=", "--segment=", "--acctg-freq=", "--tres-bind=", "--dependency=0"];
+    assert_eq!(of(&empty), of(&[]));
+}

@@ -83,7 +83,9 @@ pub(super) const FIELDS: &[RequestField] = &[
         .json("segment_size", JsonForm::Count)
         .variables(&["SBATCH_SEGMENT_SIZE", "SALLOC_SEGMENT_SIZE", "SRUN_SEGMENT_SIZE"])
         .parsed(|job, input| {
-            number("segment", input.text()).map(|size| job.tuning.get_or_insert_default().segment_size = size)
+            let size = number("segment", input.text()).map_err(|_| OptionError::Specification("segment"))?;
+            job.tuning.get_or_insert_default().segment_size = size;
+            Ok(())
         })
         .update(&["Seg[mentSize]"], JobField::SegmentSize),
     option(ALL, Opt::long("consolidate-segments", No).about("", "put all segments into one larger block"))

@@ -105,7 +105,7 @@ fn sample_s(text: &str) -> Result<Option<u32>, OptionError> {
         match (kind, seconds.parse()) {
             ("task", Ok(seconds)) => found = Some(seconds),
             ("energy" | "network" | "filesystem", Ok(_)) => {}
-            _ => return Err(OptionError::Refused(format!("Invalid --acctg-freq specification: {item}"))),
+            _ => return Err(OptionError::Usage(format!("Invalid --acctg-freq specification: {item}"))),
         }
     }
     Ok(found)

@@ -59,7 +59,7 @@ fn gpu_frequency(job: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError
         FREQUENCIES.contains(&value) || value.parse::<u32>().is_ok()
     };
     if !input.text().to_ascii_lowercase().split(',').all(is_valid) {
-        return Err(OptionError::Refused(format!("Invalid --gpu-freq argument: gpu:{}", input.text())));
+        return Err(OptionError::Usage(format!("Invalid --gpu-freq argument: gpu:{}", input.text())));
     }
     input.text().clone_into(&mut job.tuning.get_or_insert_default().gpu_frequency);
     Ok(())
