@@ -46,6 +46,10 @@ pub(crate) async fn each(client: &Client, query: &CancelQuery, reporter: Reporte
         nothing_matches(query, reporter);
     }
     for (id, job) in chosen {
+        // A job that waits has no steps, and Slurm says nothing about it.
+        if id.step.is_some() && job.status().base == JobState::Pending {
+            continue;
+        }
         if query.interactive && !confirmed(&id, job) {
             continue;
         }

@@ -90,7 +90,10 @@ async fn several(client: &Client, query: &CancelQuery, ids: &[JobSpec], reporter
 pub(crate) async fn one(client: &Client, query: &CancelQuery, id: &JobSpec, reporter: Reporter) -> u8 {
     // As in Slurm, the message about an unknown step names only its job.
     let shown = JobSpec { step: None, ..id.clone() };
-    let told = |refusal: &Refusal| tell(&shown.to_string(), id.step.is_some(), refusal, query, reporter);
+    let told = |refusal: &Refusal| match id.step {
+        Some(_) if is_gone(refusal) => tell_of_gone_step(&shown.to_string(), query, reporter),
+        step => tell(&shown.to_string(), step.is_some(), refusal, query, reporter),
+    };
     match send(client, request_for(query, std::slice::from_ref(id))).await {
         Ok(done) => match done.errors.first() {
             Some(error) => told(&Refusal::of_failure(error.error, &error.message)),
@@ -118,6 +121,18 @@ async fn send(client: &Client, cancel: CancelJobs) -> Result<Done, CallError> {
         reply::Body::Done(done) => Ok(done),
         _ => Err(unexpected()),
     }
+}
+
+fn is_gone(refusal: &Refusal) -> bool {
+    [errno::ESLURM_INVALID_JOB_ID, errno::ESLURM_ALREADY_DONE].contains(&refusal.error)
+}
+
+/// A job that runs has no such step, or not any more. As in Slurm, that is no error if a signal was named.
+fn tell_of_gone_step(job: &str, query: &CancelQuery, reporter: Reporter) -> u8 {
+    if query.cancel.signal != 0 {
+        return 0;
+    }
+    tell(job, true, &Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""), query, reporter)
 }
 
 /// Prints a refusal. If the job has already ended, that is only an error with `strict`.

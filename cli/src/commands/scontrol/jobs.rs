@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use muster_dialect::errno;
 use muster_dialect::job_conditions::is_blank;
 use muster_dialect::jobid::{ArraySel, JobSpec};
+use muster_dialect::state::JobState;
 use muster_fields::records::Job;
 use muster_fields::request::target;
 use muster_proto::durable::{JobField, JobTarget, NotifyJob, RequeueJob, SuspendJob, TopJobs, UpdateJob};
-use muster_proto::wire::{ListJobs, WaitJob, reply, request, wait_job};
+use muster_proto::wire::{JobNow, ListJobs, WaitJob, reply, request, wait_job};
 use nix::sys::signal::{SigSet, Signal};
 
 use super::{Control, ask, change};
@@ -235,6 +236,11 @@ pub(super) fn wait(control: &Control, words: &[String]) -> u8 {
     }
 }
 
+fn has_ended(now: &JobNow) -> bool {
+    let row = now.job.as_ref().and_then(|job| job.row.as_ref());
+    row.and_then(|row| JobState::from_code(row.state)).is_some_and(JobState::is_finished)
+}
+
 async fn wait_for(control: &Control, reach: &Reach, job_id: u32) -> u8 {
     loop {
         let question = WaitJob {
@@ -247,6 +253,9 @@ async fn wait_for(control: &Control, reach: &Reach, job_id: u32) -> u8 {
         match ask(reach, request::Body::WaitJob(question)).await {
             Ok(reply::Body::JobNow(now)) if !now.known => {
                 return control.fail(&format!("scontrol: Problem running job {job_id}"));
+            }
+            Ok(reply::Body::JobNow(now)) if has_ended(&now) => {
+                return control.fail(&format!("scontrol: Job {job_id} no longer running"));
             }
             Ok(reply::Body::JobNow(now)) if now.reached => {
                 return control.print(&format!("Nodes ready for job {job_id}\n"));
