@@ -29,3 +29,15 @@ expect "255 sbcast: error: Slurm job $held lookup error: Job is pending executio
 must as alice salloc -Q sh -c 'own=$(squeue -h -j $SLURM_JOB_ID -O SLUID); SLURM_JOB_ID=999 sbcast -j $own program named'
 must cmp program named
 expect "Invalid job id specified" "$(scontrol listpids "$held" n1 2>&1)"
+
+# The loader is one of the libraries. An unknown compression is only reported. Of --multi-prog, the file is copied.
+expect_part ld-linux "$(ls sent_libs)"
+echo '0 /bin/echo ran' >tasks
+must srun -Q --bcast="$WORK/tasks.copy" --compress=zlib --multi-prog tasks
+expect "ran srun: error: Compression type 'zlib' unknown, disabling compression support." "$OUT $ERR"
+must cmp tasks tasks.copy
+
+mkdir of_site
+echo "BcastParameters=DestDir=$WORK/of_site" >>"$SLURM_CONF"
+must salloc -Q sbcast program relative
+must cmp program of_site/relative

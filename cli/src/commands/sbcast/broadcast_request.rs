@@ -44,9 +44,9 @@ impl BroadcastRequestError {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct BroadcastRequest {
     pub(super) source: String,
-    /// Absolute.
+    /// Absolute after [`Self::place_in`].
     pub(super) dest: String,
-    /// `12+1`: only this component of a heterogeneous job.
+    /// `12+1`: only this component of a heterogeneous job. `12.0`: only the nodes of this step.
     pub(super) job: JobSpec,
     /// Only these of the job's nodes; empty: all.
     pub(super) nodes: String,
@@ -80,8 +80,8 @@ impl BroadcastRequest {
         }
     }
 
-    /// Reads options, environment and operands. `directory`: where relative names start.
-    pub(super) fn read(parsed: &Parsed, variables: &Variables, directory: &str) -> Result<Self, BroadcastRequestError> {
+    /// Reads options, environment and operands.
+    pub(super) fn read(parsed: &Parsed, variables: &Variables) -> Result<Self, BroadcastRequestError> {
         let mut request = Self::of(String::new());
         for (option, value) in variables_of("sbcast", variables) {
             request.apply(option, value)?;
@@ -97,8 +97,15 @@ impl BroadcastRequest {
             request.job = job_id(id.ok_or(BroadcastRequestError::NoJob)?)?;
         }
         source.clone_into(&mut request.source);
-        request.dest = destination(source, dest, directory);
+        request.dest = destination(source, dest);
         Ok(request)
+    }
+
+    /// Completes a relative destination.
+    pub(super) fn place_in(&mut self, directory: &str) {
+        if !self.dest.starts_with('/') {
+            self.dest = format!("{}/{}", directory.trim_end_matches('/'), self.dest);
+        }
     }
 
     fn apply(&mut self, option: &'static str, value: Option<&str>) -> Result<(), BroadcastRequestError> {
@@ -123,13 +130,9 @@ impl BroadcastRequest {
     }
 }
 
-/// `12`, `12+1`, `12.0` or a SLUID, of which the job and the component count.
+/// `12`, `12+1`, `12.0` or a SLUID, without an index of an array.
 fn job_id(text: &str) -> Result<JobSpec, BroadcastRequestError> {
-    JobSpec::parse(text)
-        .ok()
-        .filter(|id| id.array.is_none())
-        .map(|id| JobSpec { step: None, ..id })
-        .ok_or_else(|| BroadcastRequestError::Id(text.to_owned()))
+    JobSpec::parse(text).ok().filter(|id| id.array.is_none()).ok_or_else(|| BroadcastRequestError::Id(text.to_owned()))
 }
 
 fn bytes(text: &str) -> Option<usize> {
@@ -143,10 +146,9 @@ fn bytes(text: &str) -> Option<usize> {
     digits.parse::<usize>().ok()?.checked_mul(unit)
 }
 
-fn destination(source: &str, dest: &str, directory: &str) -> String {
+fn destination(source: &str, dest: &str) -> String {
     let name = source.rsplit('/').next().unwrap_or(source);
-    let dest = if dest.ends_with('/') { format!("{dest}{name}") } else { dest.to_owned() };
-    if dest.starts_with('/') { dest } else { format!("{directory}/{dest}") }
+    if dest.ends_with('/') { format!("{dest}{name}") } else { dest.to_owned() }
 }
 
 #[cfg(test)]
@@ -156,14 +158,17 @@ mod tests {
 
     fn read(words: &[&str], variables: &[(&str, &str)]) -> Result<BroadcastRequest, BroadcastRequestError> {
         let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
-        BroadcastRequest::read(&parse(&SBCAST, &words).expect("valid options"), &Variables::of(variables), "/here")
+        let parsed = parse(&SBCAST, &words).expect("valid options");
+        let mut request = BroadcastRequest::read(&parsed, &Variables::of(variables))?;
+        request.place_in("/here");
+        Ok(request)
     }
 
     #[test]
     fn two_names_and_a_job_are_needed() {
         assert_eq!(read(&["a"], &[]), Err(BroadcastRequestError::Names(1)));
         assert_eq!(read(&["a", "b"], &[]), Err(BroadcastRequestError::NoJob));
-        assert_eq!(read(&["-j", "7.0", "a", "b"], &[]).expect("valid").job, JobSpec::job(7));
+        assert_eq!(read(&["-j", "7", "a", "b"], &[]).expect("valid").job, JobSpec::job(7));
         assert_eq!(read(&["a", "/tmp/"], &[("SLURM_JOB_ID", "8")]).expect("valid").dest, "/tmp/a");
         assert_eq!(read(&["d/a", "b"], &[("SLURM_JOB_ID", "8")]).expect("valid").dest, "/here/b");
     }
@@ -172,6 +177,5 @@ mod tests {
     fn sizes_and_fanout_are_bounded() {
         let request = read(&["-j7", "-F99", "-s1m", "a", "b"], &[]).expect("valid");
         assert_eq!((request.fanout, request.piece_bytes), (FANOUT_MAX, PIECE_BYTES_MAX));
-        assert_eq!(read(&["-j7", "-Czip", "a", "b"], &[]), Err(OptionError::Specification("compress").into()));
     }
 }

@@ -8,17 +8,17 @@ use std::io::ErrorKind;
 use std::os::unix::fs::MetadataExt;
 
 use futures::StreamExt;
-use muster_channel::CallError;
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::tables::SBCAST;
 use muster_dialect::state::JobState;
-use muster_proto::wire::{BroadcastStart, JobNodes, NodeAddresses, StepPlace, reply, request};
+use muster_fields::request::target;
+use muster_proto::wire::{BroadcastStart, JobNodes, ListSteps, NodeAddresses, StepPlace, reply, request};
 
 use crate::connect::{
     Clusters, Here, Reach, Refusal, Reporter, Variables, block_on, os_error, unexpected, working_cluster,
 };
-use crate::request::{Granted, command_line, het, report};
+use crate::request::{Granted, command_line, directory, het, report};
 use broadcast_request::BroadcastRequest;
 use node::Copy;
 
@@ -29,7 +29,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(code) => return code,
     };
     let variables = Variables::of_this_process();
-    let mut request = match BroadcastRequest::read(&parsed, &variables, &Here::look(words).directory) {
+    let mut request = match BroadcastRequest::read(&parsed, &variables) {
         Ok(request) => request,
         Err(error) => return error.report(reporter),
     };
@@ -38,7 +38,9 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(opened) => opened,
         Err(code) => return code,
     };
-    request.compress = request.transfer.compresses(&site.config);
+    let of_site = site.config.bcast_parameters.get("destdir").map(String::as_str);
+    request.place_in(&directory(of_site, &Here::look(words).directory));
+    request.compress = request.transfer.compresses(&site.config, reporter);
     match request.transfer.libraries(&request.source, &site.config) {
         Ok(libraries) => block_on(to_components(&reach, &request, &libraries, reporter)),
         Err(error) => report(&error, reporter),
@@ -47,12 +49,20 @@ pub(crate) fn run(words: &[String]) -> u8 {
 
 async fn to_components(reach: &Reach, request: &BroadcastRequest, libraries: &[String], reporter: Reporter) -> u8 {
     let found = het::components(&reach.client, &request.job).await;
+    if let Err(refusal) = &found
+        && refusal.error == errno::ESLURM_INVALID_JOB_ID
+    {
+        let job = JobSpec { het: None, step: None, ..request.job.clone() };
+        reporter.error(&format!("Failed to load JobId={job}: '{}'", refusal.text));
+        return 1;
+    }
     let ids: Vec<u32> = match found.and_then(|all| all.iter().map(usable_id).collect()) {
         Ok(ids) => ids,
         Err(refusal) => return not_found(request, &refusal, reporter),
     };
     let mut code = 0;
-    for job in ids.into_iter().map(JobSpec::job) {
+    for id in ids {
+        let job = JobSpec { step: request.job.step, ..JobSpec::job(id) };
         code = code.max(broadcast(reach, &BroadcastRequest { job, ..request.clone() }, libraries, reporter).await);
     }
     code
@@ -77,7 +87,7 @@ fn not_found(request: &BroadcastRequest, refusal: &Refusal, reporter: Reporter) 
 async fn broadcast(reach: &Reach, request: &BroadcastRequest, libraries: &[String], reporter: Reporter) -> u8 {
     let nodes = match nodes_of(reach, request).await {
         Ok(nodes) => nodes,
-        Err(error) => return not_found(request, &Refusal::of(&error, "where the job runs"), reporter),
+        Err(refusal) => return not_found(request, &refusal, reporter),
     };
     let start = match start(request, &nodes) {
         Ok(start) => start,
@@ -147,11 +157,19 @@ pub(super) async fn copy(
     copies.buffer_unordered(request.fanout).filter_map(|failure| async { Some(failure?.0) }).collect().await
 }
 
-async fn nodes_of(reach: &Reach, request: &BroadcastRequest) -> Result<NodeAddresses, CallError> {
-    let asked = JobNodes { job_id: request.job.job, sluid: 0, names: request.nodes.clone(), of_step: None };
-    match reach.client.call(request::Body::JobNodes(asked)).await? {
-        reply::Body::NodeAddresses(nodes) => Ok(nodes),
-        _ => Err(unexpected()),
+async fn nodes_of(reach: &Reach, request: &BroadcastRequest) -> Result<NodeAddresses, Refusal> {
+    let of_step = request.job.step.map(|step| step.0);
+    if of_step.is_some() {
+        // The cluster also knows the nodes of a step that has ended, but it lists only those that run.
+        let question = ListSteps { targets: vec![target(&request.job)], step_id: of_step, users: Vec::new() };
+        if reach.client.steps(question).await?.steps.is_empty() {
+            return Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""));
+        }
+    }
+    let asked = JobNodes { job_id: request.job.job, sluid: 0, names: request.nodes.clone(), of_step };
+    match reach.client.call(request::Body::JobNodes(asked)).await {
+        Ok(reply::Body::NodeAddresses(nodes)) => Ok(nodes),
+        other => Err(Refusal::of(&other.err().unwrap_or_else(unexpected), "where the job runs")),
     }
 }
 

@@ -9,7 +9,7 @@ use muster_proto::durable::StepSpec;
 use muster_proto::wire::{NodeAddresses, StepMade};
 
 use crate::commands::sbcast::{copy, copy_libraries};
-use crate::connect::{Reach, Site, Variables};
+use crate::connect::{Reach, Reporter, Site, Variables};
 use crate::request::Draft;
 
 #[derive(Clone, Debug)]
@@ -41,8 +41,10 @@ impl Broadcast {
         let unique = if is_named_by_node { format!("{}.{}", spec.srun_host, spec.srun_pid) } else { String::new() };
         let library_directory = format!("{destination}{unique}_libs");
         let libraries = options.transfer.libraries(&program, &site.config)?;
-        let compress = options.transfer.compresses(&site.config);
-        (spec.exec.args[0], spec.program_by_node) = (destination.clone(), is_named_by_node);
+        let compress = options.transfer.compresses(&site.config, Reporter::new("srun"));
+        if !spec.multi_prog {
+            (spec.exec.args[0], spec.program_by_node) = (destination.clone(), is_named_by_node);
+        }
         Ok(Self { program, destination, is_named_by_node, libraries, library_directory, compress })
     }
 

@@ -56,7 +56,8 @@ impl Launch {
         mpi::choose(spec, if draft.client.interactive { "none" } else { &config.mpi_default })?;
         let tests = config.launch_parameters.contains_key("test_exec") || std::env::var_os("SLURM_TEST_EXEC").is_some();
         let broadcast = match &options.broadcast {
-            Some(_) if spec.multi_prog => return Err(OptionError::NotBuilt("bcast (with --multi-prog)".into())),
+            // As in Slurm, the file of `--multi-prog` is copied, and the programs that it names are not.
+            Some(given) if spec.multi_prog => Some(Broadcast::plan(command[0].clone(), given, draft, site, spec)?),
             Some(given) => Some(Broadcast::plan(find_program(spec)?, given, draft, site, spec)?),
             None if tests && !spec.multi_prog => find_program(spec).map(|_| None)?,
             None => None,
