@@ -15,3 +15,11 @@ OUT=$(echo y | timeout 20 sacctmgr add account pa 2>&1)
 RC=$?
 expect 0 $RC "exit code"
 expect 'pa' "$(sacctmgr -nP list account pa format=account)"
+
+# At a terminal, the key acts without Enter.
+need script
+mkfifo keys
+SHELL=/bin/bash script -qec 'sacctmgr add account pb' /dev/null <>keys >screen &
+await 15 '*N/y*' cat screen
+printf y >keys
+await 5 pb sacctmgr -nP list account pb format=account
