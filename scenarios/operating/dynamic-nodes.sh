@@ -18,6 +18,7 @@ start_node d1
 await 20 IDLE+DYNAMIC_NORM shown node d1 State
 must_api "$ROOT" POST new/node '{"node_conf": "NodeName=d2 CPUs=2 RealMemory=500 Features=spot State=FUTURE"}'
 expect FUTURE+DYNAMIC_NORM "$(shown node d2 State)"
+expect "d1 d[1-2]" "$(members spot) $(sinfo -h --future -p spot -o %N)" "a node in the state FUTURE"
 start_node d2
 await 20 IDLE+DYNAMIC_NORM shown node d2 State
 is_refused "node table is full" scontrol create 'nodename=d[3-4]' State=CLOUD

@@ -162,6 +162,7 @@ const LATER: &[(&str, &str)] = &[
     ("sbcast --timeout", "on the way to the nodes"),
     ("sbcast --treewidth", "on the way to the nodes"),
     ("scontrol --uid", "in the credential"),
+    ("sinfo --future", "with nodes in the state FUTURE"),
     ("sinfo --iterate", "after the first listing"),
     ("squeue --iterate", "after the first listing"),
     ("srun --bcast-exclude", "with --bcast and --send-libs"),

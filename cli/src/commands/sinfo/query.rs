@@ -27,6 +27,8 @@ pub(super) struct ListQuery {
     responding: Option<bool>,
     /// `-a`: hidden partitions too.
     pub(super) all: bool,
+    /// `-F`: nodes in the state FUTURE too.
+    future: bool,
     pub(super) listing: Listing<Line>,
     pub(super) iterate_s: Option<u64>,
 }
@@ -47,6 +49,7 @@ impl ListQuery {
                 && (parsed.has("all")
                     || rustix::process::getuid().is_root()
                     || options.variables.get("SINFO_ALL").is_some()),
+            future: parsed.has("future") || options.variables.get("SINFO_FUTURE").is_some(),
             listing: Listing {
                 format: given_format(options).unwrap_or_else(|| NODES.built_in(built_in_format(options))),
                 order: options.text("sort", "SINFO_SORT").map_or_else(Vec::new, |keys| order(keys, NODES.fields)),
@@ -73,6 +76,7 @@ impl ListQuery {
         (self.nodes.is_empty() || self.nodes.contains(&node.row.name))
             && (self.states.is_empty() || self.states.iter().any(all_of))
             && self.responding.is_none_or(|responding| responding != node.row.not_responding)
+            && (self.future || state.base != NodeBase::Future)
             && (!self.reasons || !node.row.reason.is_empty())
     }
 }
@@ -97,10 +101,10 @@ fn built_in_format(options: Options<'_>) -> &'static str {
     let [summary, reasons, by_node, long] = OTHER_FORMATS.map(|name| options.parsed.has(name));
     match (summary, reasons, by_node, long) {
         (true, ..) => "%#P %.5a %.10l %.16F %N",
-        (_, true, _, true) => "%20E %12U %19H %6t %N",
-        (_, true, ..) => "%20E %9u %19H %N",
         (_, _, true, true) => "%#N %.6D %.#P %.11T %4c %.8z %.6m %.8d %.6w %.8f %20E",
         (_, _, true, _) => "%#N %.6D %.#P %6t",
+        (_, true, _, true) => "%20E %12U %19H %6t %N",
+        (_, true, ..) => "%20E %9u %19H %N",
         (_, _, _, true) => "%#P %.5a %.10l %.10s %.4r %.8h %.10g %.6D %.11T %11i %N",
         _ => "%#P %.5a %.10l %.6D %.6t %N",
     }

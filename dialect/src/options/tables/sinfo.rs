@@ -11,9 +11,7 @@ pub const SINFO: Table = Table {
         Opt::short('d', "dead", No).about("", "only nodes that do not respond"),
         Opt::short('e', "exact", No).about("", "do not put nodes together whose sizes differ"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
-        Opt::short('F', "future", No)
-            .about("", "show nodes in state FUTURE too")
-            .refused("such nodes are always shown"),
+        Opt::short('F', "future", No).about("", "show nodes in state FUTURE too"),
         Opt::short('o', "format", Required).about("format", "what to show, by letters"),
         Opt::short('O', "Format", Required).about("fields", "what to show, by names"),
         Opt::long("help", No).about("", "show this text"),
