@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use muster_dialect::exit_code::ExitCode;
+use muster_dialect::hostlist;
 use muster_dialect::time::TimeLimit;
 use muster_dialect::tres::sorted_by_name;
 use muster_proto::wire::JobInfo;
@@ -60,6 +61,15 @@ pub(crate) fn text(text: &str) -> Value<'_> {
 /// The same of a text that was made for the listing.
 pub(crate) fn made(text: String) -> Value<'static> {
     if text.is_empty() { Value::Absent } else { Value::Text(text.into()) }
+}
+
+/// A host list, sorted by name. The cluster has nodes in the order in which they were added.
+pub(crate) fn sorted_hosts(list: &str) -> Value<'_> {
+    // Most lists are one name or one range, and a listing may have very many of them.
+    if !list.contains(',') {
+        return text(list);
+    }
+    hostlist::parse(list).map_or_else(|_| text(list), |names| made(hostlist::fold_sorted(&names)))
 }
 
 /// The words whose condition holds, with commas between them.

@@ -24,7 +24,7 @@ await 20 IDLE+DYNAMIC_NORM shown node d2 State
 is_refused "node table is full" scontrol create 'nodename=d[3-4]' State=CLOUD
 is_refused "Invalid user id" as alice scontrol create nodename=d3 State=CLOUD
 must scontrol create nodename=d3 State=CLOUD
-expect "d[1-2] n[1-4],d[1-3]" "$(members spot) $(members every)"
+expect "d[1-2] d[1-3],n[1-4] d[1-3],n[1-4]" "$(members spot) $(members every) $(shown partition every Nodes)" "sorted lists"
 
 # Nodes and job outlast a new version and a new leader.
 submit alice -p spot -N2 -D "$PWD" -o out --wrap 'until [ -e go ]; do sleep 0.2; done; srun printenv SLURMD_NODENAME'
@@ -59,5 +59,5 @@ curl -Ns --noproxy '*' -H "Authorization: Bearer $ROOT" -H 'Accept: text/event-s
 await 20 1 grep -c synced events
 must_api "$ROOT" DELETE node/d2
 await 20 2 grep -c synced events
-expect "n[1-4],d1" "$(members every)"
+expect "d1,n[1-4]" "$(members every)"
 expect "d[1-2] d1 d[1-2]" "$(sacct -nP -j "$JOB" -o nodelist | xargs)"

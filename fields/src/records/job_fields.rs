@@ -15,7 +15,7 @@ use super::job_values::{
 use crate::field::{Columns, Field, InHistory};
 use crate::key::Shape::{Bound, Exit, Flag, Number, Optional, Set, Text};
 use crate::key::{Key, Shape};
-use crate::value::{Value, asked, exit_code, limit, made, number, seconds, text, time};
+use crate::value::{Value, asked, exit_code, limit, made, number, seconds, sorted_hosts, text, time};
 
 pub(super) type Take = fn(&Job) -> Value<'_>;
 
@@ -118,7 +118,9 @@ const JOB: &[Field<Job>] = &[
     name("EligibleTime", "ELIGIBLE_TIME", |j| time(if j.waits_for_tasks() { 0 } else { j.row.eligible_ms }))
         .json("eligible_time", Set),
     letter('e', "EndTime", "END_TIME", |j| time(j.end_ms())).usual().json("end_time", Set),
-    letter('x', "ExcNodes", "EXC_NODES", |j| text(&j.spec.request.excluded_nodes)).or("").json("excluded_nodes", Text),
+    letter('x', "ExcNodes", "EXC_NODES", |j| sorted_hosts(&j.spec.request.excluded_nodes))
+        .or("")
+        .json("excluded_nodes", Text),
     name("Exclusive", "EXCLUSIVE", exclusive).history("Exclusive", 14).history_json("exclusive", Text, 45),
     name("exit_code", "EXIT_CODE", exit_status).json("exit_code", Exit),
     letter('f', "Feature", "FEATURES", |j| text(&j.spec.request.features))
@@ -174,7 +176,7 @@ const JOB: &[Field<Job>] = &[
     letter('j', "Name", "NAME", |j| text(&j.spec.name)).or("").usual().json("name", Text),
     name("Network", "NETWORK", |j| text(&j.spec.network)).or("(null)").json("network", Text),
     letter('y', "Nice", "NICE", |j| number(j.spec.policy.nice)).json("nice", Number),
-    letter('N', "NodeList", "NODELIST", |j| text(&j.info.nodes)).or("").usual().json("nodes", Text),
+    letter('N', "NodeList", "NODELIST", |j| sorted_hosts(&j.info.nodes)).or("").usual(),
     none("NTPerBoard", "NTASKS_PER_BOARD").or("0").json("tasks_per_board", Set),
     name("NTPerCore", "NTASKS_PER_CORE", |j| asked(j.spec.request.ntasks_per_core)).json("tasks_per_core", Bound),
     name("NTPerNode", "NTASKS_PER_NODE", |j| number(j.spec.request.ntasks_per_node)).json("tasks_per_node", Set),
@@ -219,7 +221,9 @@ const JOB: &[Field<Job>] = &[
     letter('r', "Reason", "REASON", |j| Value::Text(j.reason())).usual(),
     letter('R', "ReasonList", "NODELIST(REASON)", nodes_or_reason).or("").usual(),
     name("Reboot", "REBOOT", |j| number(j.spec.reboot)).json("reboot", Flag),
-    letter('n', "ReqNodes", "REQ_NODES", |j| text(&j.spec.request.required_nodes)).or("").json("required_nodes", Text),
+    letter('n', "ReqNodes", "REQ_NODES", |j| sorted_hosts(&j.spec.request.required_nodes))
+        .or("")
+        .json("required_nodes", Text),
     name("ReqSwitch", "REQ_SWITCH", |j| asked(j.spec.request.options().switches))
         .or("0")
         .json("required_switches", Number),
@@ -233,7 +237,7 @@ const JOB: &[Field<Job>] = &[
         .history("Restarts", 8)
         .history_json("restart_cnt", Number, 0),
     none("ResvPort", ""),
-    letter('Y', "SchedNodes", "SCHEDNODES", |j| text(if j.is_pending() { &j.row.estimated_nodes } else { "" }))
+    letter('Y', "SchedNodes", "SCHEDNODES", |j| sorted_hosts(if j.is_pending() { &j.row.estimated_nodes } else { "" }))
         .or("(null)")
         .json("scheduled_nodes", Text),
     letter('z', "SCT", "S:C:T", shape),
@@ -326,6 +330,8 @@ const JOB: &[Field<Job>] = &[
 
 /// Fields that squeue has no column for.
 pub(crate) const OTHERS: &[Field<Job>] = &[
+    // As in Slurm, JSON has the nodes in the order of the allocation.
+    name("", "", |j| text(&j.info.nodes)).json("nodes", Text),
     name("AllocTRES", "", |j| text(if j.is_placed() { &j.info.tres } else { "" }))
         .or("(null)")
         .json("tres_alloc_str", Text),

@@ -7,7 +7,7 @@ use muster_proto::durable::{Attempt, EndCause, HoldKind, Request, Sharing};
 
 use super::job::Job;
 use crate::request::{gpu_count, tres_per_task};
-use crate::value::{Value, exit_code, made, number, text};
+use crate::value::{Value, exit_code, made, number, sorted_hosts, text};
 
 /// `3`; for an array's own record its tasks: `3-20%2`.
 pub(super) fn array_task(job: &Job) -> Value<'_> {
@@ -40,7 +40,7 @@ pub(super) fn nodes_or_reason(job: &Job) -> Value<'_> {
     if !job.info.completing && (base == JobState::Pending || failed.contains(&base)) {
         return made(["(", &job.reason(), ")"].concat());
     }
-    text(&job.info.nodes)
+    sorted_hosts(&job.info.nodes)
 }
 
 pub(super) fn is_held(job: &Job) -> bool {

@@ -133,7 +133,7 @@ const NODE: &[Field<Line>] = &[
     }),
     node('n', "NodeHost", "HOSTNAMES", |n| text(&n.info.host_name)).or("").json("hostname", Text),
     nodes('N', "NodeList", "NODELIST", |all| {
-        made(hostlist::fold(&all.iter().map(|node| node.row.name.as_str()).collect::<Vec<_>>()))
+        made(hostlist::fold_sorted(&all.iter().map(|node| node.row.name.as_str()).collect::<Vec<_>>()))
     })
     .or(""),
     nodes('D', "Nodes", "NODES", |all| number(all.len())),

@@ -7,7 +7,7 @@ use super::node::{Line, Take, key};
 use crate::field::Field;
 use crate::key::Shape::{self, Bound, Number, Optional, Set, Text, Words};
 use crate::request::partition::FLAGS;
-use crate::value::{Value, limit, made, number, text, words};
+use crate::value::{Value, limit, made, number, sorted_hosts, text, words};
 
 const fn field(name: &'static str, take: fn(&PartitionInfo) -> Value<'_>) -> Field<Line> {
     Field::new(None, name, "", Take::Partition(take))
@@ -46,7 +46,7 @@ pub(crate) const FIELDS: &[Field<Line>] = &[
     setting("MaxNodes").json("maximums/nodes", Optional),
     field("MaxTime", |p| limit(p.max_time_s)).json("maximums/time", Optional),
     setting("MinNodes").json("minimums/nodes", Number),
-    field("Nodes", |p| text(&p.nodes)).or("(null)").json("nodes/configured", Text),
+    field("Nodes", |p| sorted_hosts(&p.nodes)).or("(null)").json("nodes/configured", Text),
     setting("NodeSets").json("node_sets", Text),
     field("OverSubscribe", oversubscribe).json("partition/oversubscribe", Text).since(45),
     setting("OverTimeLimit").or("NONE").json("maximums/over_time_limit", Optional),

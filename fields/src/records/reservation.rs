@@ -6,7 +6,7 @@ use muster_proto::wire::ReservationInfo;
 use crate::field::{Field, Record};
 use crate::key::Shape::{Number, Set, Text, Tree, Words};
 use crate::request::reservation::flag_word;
-use crate::value::{Value, made, number, seconds, text, time};
+use crate::value::{Value, made, number, seconds, sorted_hosts, text, time};
 use muster_dialect::time::long;
 
 /// The default time of the flag `PURGE_COMP`, seconds.
@@ -84,7 +84,7 @@ pub(crate) const FIELDS: &[Field<Reservation>] = &[
     field("Licenses", |r| text(&r.row.licenses)).json("licenses", Text),
     field("Name", |r| text(&r.row.name)).json("name", Text),
     field("NodeCnt", |r| number(r.info.node_count)).json("node_count", Number),
-    field("Nodes", |r| text(&r.info.nodes)).json("node_list", Text),
+    field("Nodes", |r| sorted_hosts(&r.info.nodes)).json("node_list", Text),
     field("PartitionName", |r| text(&r.row.partition)).json("partition", Text),
     field("QOS", |r| list(r.row.qos.as_ref())),
     field("StartTime", |r| time(r.row.start_ms)).json("start_time", Set),

@@ -11,7 +11,7 @@ use super::job_values::gres;
 use crate::field::{Columns, Field, Record};
 use crate::key::Shape::{Number, Optional, Set, Text, Words};
 use crate::request::tres_per_task;
-use crate::value::{Value, limit, made, number, seconds, text, time};
+use crate::value::{Value, limit, made, number, seconds, sorted_hosts, text, time};
 
 /// A step with all parts of its record; those that did not come are empty.
 #[derive(Debug, Clone, Default)]
@@ -94,7 +94,7 @@ const STEP: &[Field<Step>] = &[
     name("JobID", "JOB_ID", |s| number(s.info.job_id)),
     none("mem-per-tres", "MEM_PER_TRES").json("tres/per/memory", Text),
     none("Network", "NETWORK").json("network", Text),
-    letter('N', "Nodes", "NODELIST", |s| text(&s.info.nodes)).or("").json("nodes", Text),
+    letter('N', "Nodes", "NODELIST", |s| sorted_hosts(&s.info.nodes)).or(""),
     name("NumCPUs", "NUM_CPUS", |s| number(s.info.cpus)),
     letter('A', "NumTasks", "TASKS", |s| number(s.spec.ntasks)).json("number_tasks", Number),
     letter('P', "Partition", "PARTITION", |s| text(&s.info.partition)).or("").json("partition", Text),
@@ -150,6 +150,7 @@ pub(crate) const OTHERS: &[Field<Step>] = &[
     name("", "", |s| text(&s.spec.exec.std_err)).json("stderr_expanded", Text),
     name("", "", |s| text(&s.spec.exec.std_in)).json("stdin_expanded", Text),
     name("", "", |s| text(&s.spec.exec.std_out)).json("stdout_expanded", Text),
+    name("", "", |s| text(&s.info.nodes)).json("nodes", Text),
     name("", "", |s| text(&s.spec.submit_line)).json("submit_line", Text),
     name("", "", |s| text(if s.is_of_srun() { layout(&s.spec, s.nodes) } else { "Unknown" }))
         .json("task/distribution", Text),

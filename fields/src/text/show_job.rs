@@ -28,9 +28,8 @@ StartTime={StartTime:Unknown} EndTime={EndTime:Unknown} Deadline={Deadline}
 SuspendTime={SuspendTime} SecsPreSuspend={SecsPreSuspend} LastSchedEval={LastSchedEval:Unknown} Scheduler={Scheduler}
 Partition={Partition} AllocNode:Sid={AllocNodes}:{AllocSID}
 ReqNodeList={ReqNodes:(null)} ExcNodeList={ExcNodes:(null)}
-NodeList={NodeList}
+NodeList={NodeList}< SchedNodeList={SchedNodes}>
 <BatchHost={BatchHost}>
-<SchedNodeList={SchedNodes}>
 NumNodes={NumNodes-range} NumCPUs={NumCPUs} NumTasks={NumTasks:N/A} CPUs/Task={CPUsPerTask} \
 ReqB:S:C:T=0:0:{Cores}:{Threads}
 ReqTRES={ReqTRES:}
