@@ -151,3 +151,17 @@ fn an_empty_value_of_some_options_asks_for_nothing() {
     let empty = ["--gres-flags=", "--nice=", "--segment=", "--acctg-freq=", "--tres-bind=", "--dependency=0"];
     assert_eq!(of(&empty), of(&[]));
 }
+
+#[test]
+fn options_of_slurm_26_11_are_refused_by_name_and_shorten_nothing() {
+    for (word, name) in [
+        ("--kv=a=b", "kv"),
+        ("--max-pids=5", "max-pids"),
+        ("--relay-io=yes", "relay-io=yes"),
+        ("--gres-flags=enforce-links", "gres-flags=enforce-links"),
+    ] {
+        assert_eq!(draft(&[], &[word], &[]).err(), Some(OptionError::NotBuilt(name.to_owned())));
+    }
+    assert_eq!(of(&["--relay-io=no"]), of(&[]));
+    assert_eq!(draft(&[], &[], &["--k=yes"]).expect("valid").client.kill_on_invalid_dependency, Some(true));
+}

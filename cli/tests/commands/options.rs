@@ -133,6 +133,7 @@ const VALUES: &[(&str, &str)] = &[
     ("partition", "short"),
     ("profile", "task"),
     ("propagate", "CORE"),
+    ("relay-io", "no"),
     ("signal", "USR1"),
     ("sort", "-i"),
     ("starttime", "2026-01-01"),

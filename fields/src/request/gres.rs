@@ -119,6 +119,8 @@ fn set_flag(request: &mut Request, flag: &str) -> Result<(), OptionError> {
         "allow-task-sharing" | "multiple-tasks-per-sharing" => {}
         // The commands warn that it has no effect.
         "one-task-per-sharing" => {}
+        // It is new in Slurm 26.11.
+        "enforce-links" => return Err(OptionError::NotBuilt("gres-flags=enforce-links".into())),
         _ => return Err(OptionError::Specification("gres-flags")),
     }
     Ok(())

@@ -1,7 +1,7 @@
 //! Options that Slurm has, and that this version refuses by name.
 
-use muster_dialect::options::Opt;
 use muster_dialect::options::Takes::{No, Optional, Required};
+use muster_dialect::options::{Opt, Takes};
 
 use super::field::{ALL, ALLOC, BATCH, RUN, RequestField, option};
 
@@ -67,4 +67,13 @@ pub(super) const FIELDS: &[RequestField] = &[
             .about("names", "resources of the hierarchy to use")
             .refused("there are no hierarchical resources"),
     ),
+    option(ALL, of_later_slurm("kv", Required)),
+    option(ALL, of_later_slurm("layout", Optional)),
+    option(ALL, of_later_slurm("max-pids", Required)),
+    option(RUN, of_later_slurm("step-dependency", Required)),
 ];
+
+/// An option of Slurm 26.11. It cannot be shortened, so the abbreviations of Slurm 26.05 keep their meaning.
+const fn of_later_slurm(name: &'static str, takes: Takes) -> Opt {
+    Opt::long(name, takes).about("value", "see the manual of Slurm 26.11").exact().refused("it is new in Slurm 26.11")
+}

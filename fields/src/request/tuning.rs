@@ -37,6 +37,14 @@ pub(super) const FIELDS: &[RequestField] = &[
     .parsed(profile),
     option(
         ALL,
+        Opt::long("relay-io", Required)
+            .about("yes|no", "copy the output to the site's log system (Slurm 26.11)")
+            .exact()
+            .met("output is never relayed, and `yes` is refused"),
+    )
+    .parsed(relay),
+    option(
+        ALL,
         Opt::long("stepmgr", No)
             .about("", "manage the steps on the first node of the job")
             .met("the controllers manage all steps"),
@@ -71,6 +79,14 @@ fn memory_update(_: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> 
     let (margin, delay) = input.text().split_once('@').ok_or_else(wrong_form)?;
     let is_valid = margin.parse::<u16>().is_ok() && TimeLimit::parse(delay).is_ok();
     is_valid.then_some(()).ok_or(OptionError::Specification("mem-update"))
+}
+
+fn relay(_: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
+    match input.yes_or_no() {
+        Some(false) => Ok(()),
+        Some(true) => Err(OptionError::NotBuilt("relay-io=yes".into())),
+        None => Err(OptionError::Specification("relay-io")),
+    }
 }
 
 fn profile(_: &mut JobSpec, input: &Input<'_>) -> Result<(), OptionError> {
