@@ -30,3 +30,8 @@ expect "4 c1" "$(at Total scontrol show licenses matlab) $(at hostname scontrol 
 add_reservation r nodes=n4 users=bob starttime=now duration=5
 expect "r n4" "$(at 'name node_list' scontrol show reservation)"
 expect_part "    job_id: $JOB" "$(squeue --yaml)"
+
+# DataParserParameters chooses the version if the option names none.
+echo DataParserParameters=v0.0.43 >>"$SLURM_CONF"
+parser() { "$@" | grep -o 'v0\.0\.[0-9]*' | tail -1; }
+expect "v0.0.43 v0.0.45" "$(parser sinfo --json) $(parser squeue --yaml=latest)"

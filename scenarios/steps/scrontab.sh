@@ -18,3 +18,17 @@ echo '99 * * * * /bin/true' | as alice scrontab - 2>err
 expect_match "[1-9][0-9]*" $? "a bad minute"
 as alice scrontab -r
 expect "" "$(squeue -h -u alice)" "-r cancels what has not begun"
+
+# With explicit_scancel, scancel ends the job of an entry only with --cron. It still ends the other jobs.
+echo ScronParameters=enable,explicit_scancel >>"$SLURM_CONF"
+must as alice scrontab tab
+entry=$(squeue -h -n nightly -o %i)
+for selection in "$entry" --me; do
+  submit alice --hold
+  [ "$selection" = --me ] || selection+=,$JOB,999
+  run as alice scancel "$selection"
+  expect "50 scancel: error: Kill job error on job id $entry: Cannot cancel scrontab jobs without --cron flag." "$RC $ERR"
+  expect "$entry" "$(squeue -h -o %i)" "scancel $selection"
+done
+must as alice scancel --cron "$entry"
+expect "" "$(squeue -h)"

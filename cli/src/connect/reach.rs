@@ -7,6 +7,7 @@ use std::time::Duration;
 use muster_channel::{Bearer, ClientOptions, Credentials, KeyClient, KeyFiles, Munge, NoAuth, NodeCaller, Platform};
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::tres::TresName;
+use muster_fields::json::Version;
 use muster_proto::wire::WebToken;
 
 use super::Reporter;
@@ -22,9 +23,13 @@ pub(crate) struct Reach {
     pub credentials: Arc<dyn Credentials>,
     pub client: Client,
     pub cluster: String,
-    /// This and the next: by this host's configuration.
+    /// This and the following fields are by this host's configuration.
     pub has_accounts: bool,
     pub tracked_tres: Vec<TresName>,
+    /// `DataParserParameters`: the version of `--json` and `--yaml` if they name none.
+    pub data_parser: Version,
+    /// `ScronParameters=explicit_scancel`.
+    pub guards_cron_jobs: bool,
 }
 
 impl Reach {
@@ -80,7 +85,15 @@ impl Site {
             cluster,
             has_accounts,
             tracked_tres: self.config.accounting_tres.clone(),
+            data_parser: self.data_parser(),
+            guards_cron_jobs: self.config.plugins("ScronParameters").iter().any(|word| word == "explicit_scancel"),
         })
+    }
+
+    /// Flags after a `+` have no effect. A version that Muster lacks means the newest.
+    fn data_parser(&self) -> Version {
+        let text = self.config.setting("DataParserParameters").map(ToString::to_string).unwrap_or_default();
+        text.split('+').next().and_then(Version::parse).unwrap_or(Version::NEWEST)
     }
 
     pub(crate) fn takes_web_tokens(&self) -> bool {

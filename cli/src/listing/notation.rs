@@ -10,7 +10,8 @@ use crate::listing::QueryError;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Notation {
     notation: json::Notation,
-    version: Version,
+    /// `None`: the site decides.
+    version: Option<Version>,
 }
 
 impl Notation {
@@ -19,18 +20,8 @@ impl Notation {
         let Some(found) = parsed.options.iter().rfind(|found| matches!(found.means(), "json" | "yaml")) else {
             return Ok(None);
         };
-        let (option, asked) = (found.means(), found.value.as_deref().unwrap_or("latest"));
-        let names = VERSIONS.map(|version| version.to_string());
-        let version = Version::parse(asked).ok_or_else(|| match asked {
-            "list" => QueryError::Choices {
-                title: "Possible data_parser plugins:",
-                lines: names.iter().map(|name| format!("data_parser/{name}\n")).collect(),
-            },
-            _ => QueryError::Value(format!(
-                "--{option}={asked}: not supported by this version, which has {}",
-                names.join(", ")
-            )),
-        })?;
+        let option = found.means();
+        let version = found.value.as_deref().map(|asked| version(option, asked)).transpose()?;
         let notation = match option {
             "yaml" => json::Notation::Yaml,
             _ if std::env::var_os("SLURM_JSON").is_some_and(|form| form == "compact") => json::Notation::Compact,
@@ -47,7 +38,7 @@ impl Notation {
         }
         let document = Document {
             notation: self.notation,
-            version: self.version,
+            version: self.version.unwrap_or(reach.data_parser),
             origin: Origin { user: own_name(), group: own_group_name(), command, ..Origin::default() },
             cluster: reach.cluster.clone(),
             accounting: reach.has_accounts,
@@ -57,4 +48,18 @@ impl Notation {
         };
         u8::from(document.write(&mut std::io::stdout().lock(), members).is_err())
     }
+}
+
+fn version(option: &str, asked: &str) -> Result<Version, QueryError> {
+    let names = VERSIONS.map(|version| version.to_string());
+    Version::parse(asked).ok_or_else(|| match asked {
+        "list" => QueryError::Choices {
+            title: "Possible data_parser plugins:",
+            lines: names.iter().map(|name| format!("data_parser/{name}\n")).collect(),
+        },
+        _ => QueryError::Value(format!(
+            "--{option}={asked}: not supported by this version, which has {}",
+            names.join(", ")
+        )),
+    })
 }

@@ -162,6 +162,7 @@ const LATER: &[(&str, &str)] = &[
     ("sbcast --size", "on the way to the nodes"),
     ("sbcast --timeout", "on the way to the nodes"),
     ("sbcast --treewidth", "on the way to the nodes"),
+    ("scancel --cron", "with ScronParameters=explicit_scancel"),
     ("scontrol --uid", "in the credential"),
     ("sinfo --future", "with nodes in the state FUTURE"),
     ("sinfo --iterate", "after the first listing"),

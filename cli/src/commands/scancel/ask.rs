@@ -16,7 +16,7 @@ use super::query::CancelQuery;
 use crate::connect::{Client, Refusal, Reporter};
 
 /// Goes through the ids, or else through the jobs that match. The exit code.
-pub(crate) async fn each(client: &Client, query: &CancelQuery, reporter: Reporter) -> u8 {
+pub(crate) async fn each(client: &Client, query: &CancelQuery, spares_cron_jobs: bool, reporter: Reporter) -> u8 {
     let jobs = match list(client, query).await {
         Ok(jobs) => jobs,
         Err(refusal) => {
@@ -30,7 +30,7 @@ pub(crate) async fn each(client: &Client, query: &CancelQuery, reporter: Reporte
     let mut chosen = Vec::new();
     for id in &query.ids {
         let meant: Vec<&Job> = active.iter().copied().filter(|job| is_meant(job, id)).collect();
-        if meant.is_empty() {
+        if meant.is_empty() && query.needs_active_ids() {
             code = code.max(unknown(id, query, reporter));
         }
         chosen.extend(meant.into_iter().find(|job| job.meets(&query.conditions)).map(|job| (id.clone(), job)));
@@ -54,9 +54,20 @@ pub(crate) async fn each(client: &Client, query: &CancelQuery, reporter: Reporte
             continue;
         }
         kill::announce(&id, query, reporter);
+        if spares_cron_jobs && job.spec.cron && id.step.is_none() {
+            let refusal = Refusal::of_failure(errno::ESLURM_CANNOT_CANCEL_CRON_JOB.code, "");
+            code = code.max(kill::tell(&id.to_string(), false, &refusal, query, reporter));
+            continue;
+        }
         code = code.max(kill::one(client, query, &id, reporter).await);
     }
     code
+}
+
+/// Whether one request for all jobs could end the job of a crontab. Without a listing, that is not known.
+pub(crate) async fn may_select_cron_job(client: &Client, query: &CancelQuery) -> bool {
+    let Ok(jobs) = list(client, query).await else { return true };
+    jobs.iter().any(|job| job.spec.cron && is_active(job) && job.meets(&query.conditions))
 }
 
 /// No active job has this id.

@@ -136,8 +136,8 @@ fn tell_of_gone_step(job: &str, query: &CancelQuery, reporter: Reporter) -> u8 {
 }
 
 /// Prints a refusal. If the job has already ended, that is only an error with `strict`.
-fn tell(id: &str, step: bool, refusal: &Refusal, query: &CancelQuery, reporter: Reporter) -> u8 {
-    let gone = [errno::ESLURM_INVALID_JOB_ID, errno::ESLURM_ALREADY_DONE].contains(&refusal.error);
+pub(crate) fn tell(id: &str, step: bool, refusal: &Refusal, query: &CancelQuery, reporter: Reporter) -> u8 {
+    let gone = is_gone(refusal);
     let what = if step { "job step id" } else { "job id" };
     let line = format!("Kill job error on {what} {id}: {}", refusal.text);
     if gone && !query.strict && !step {

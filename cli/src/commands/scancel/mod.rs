@@ -28,9 +28,12 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(clusters) => clusters,
         Err(code) => return code,
     };
-    let cancel = clusters.each(BlockTitles::None, async |reach| match query.one_by_one() {
-        true => ask::each(&reach.client, &query, reporter).await,
-        false => kill::all(&reach.client, &query, reporter).await,
+    let cancel = clusters.each(BlockTitles::None, async |reach| {
+        let spares_cron_jobs = reach.guards_cron_jobs && !query.cron;
+        match query.one_by_one() || (spares_cron_jobs && ask::may_select_cron_job(&reach.client, &query).await) {
+            true => ask::each(&reach.client, &query, spares_cron_jobs, reporter).await,
+            false => kill::all(&reach.client, &query, reporter).await,
+        }
     });
     let code = clusters.exit_code(block_on(cancel));
     if code == 0 && !are_all_reached(query.clusters.as_deref(), &clusters) { 1 } else { code }

@@ -55,6 +55,8 @@ pub(crate) struct CancelQuery {
     pub conditions: JobConditions,
     /// What is done to the jobs. Targets and conditions are filled in when it is sent.
     pub cancel: CancelJobs,
+    /// `--cron`: jobs of crontabs may be cancelled too.
+    pub cron: bool,
     pub interactive: bool,
     pub quiet: bool,
     pub verbosity: i8,
@@ -119,8 +121,7 @@ impl CancelQuery {
             "full" => self.cancel.full = true,
             "admin-comment" => self.cancel.admin_comment = value.map(str::to_owned),
             "hurry" => self.cancel.hurry = true,
-            // A job of a crontab needs no confirmation.
-            "cron" => return Ok(()),
+            "cron" => self.cron = true,
             "interactive" => self.interactive = true,
             "quiet" => self.quiet = true,
             "verbose" => self.verbosity = self.verbosity.saturating_add(1),
@@ -160,9 +161,14 @@ impl CancelQuery {
     /// right.
     #[must_use]
     pub(crate) fn one_by_one(&self) -> bool {
-        let steps = self.ids.iter().any(|id| id.step.is_some());
-        let named = !self.ids.is_empty() && (self.strict || steps);
-        self.interactive || named || (self.verbosity > 0 && !self.filters.is_empty()) || self.means_another_user()
+        let is_verbose = self.verbosity > 0 && !self.filters.is_empty();
+        self.interactive || self.needs_active_ids() || is_verbose || self.means_another_user()
+    }
+
+    /// Whether an id is an error if no active job has it.
+    #[must_use]
+    pub(crate) fn needs_active_ids(&self) -> bool {
+        !self.ids.is_empty() && (self.strict || self.ids.iter().any(|id| id.step.is_some()))
     }
 
     /// Slurm tells of each job of another user that it may not be cancelled.

@@ -13,9 +13,7 @@ pub const SCANCEL: Table = Table {
         Opt::long("ctld", No)
             .about("", "let the controller look for the jobs")
             .met("the controller always selects the jobs"),
-        Opt::short('c', "cron", No)
-            .about("", "needed to cancel a job of scrontab")
-            .met("a job of a crontab needs no confirmation"),
+        Opt::short('c', "cron", No).about("", "also jobs of scrontab, on a site with explicit_scancel"),
         Opt::short('f', "full", No).about("", "signal the batch script and all steps"),
         Opt::long("help", No).about("", "show this text"),
         Opt::short('H', "hurry", No).about("", "do not copy back from burst buffers"),
