@@ -47,6 +47,10 @@ PRE='o.time = "soon" o.comment = o.time error("boom")' submit alice -H -t3
 expect "sbatch: error: Invalid --time specification / sbatch: error: cli_filter/lua: PRE:1: boom" "$(one_line <<<"$ERR")"
 expect "3:00 00:03:00" "$(queued "$JOB" '%l %k')"
 
+expect "" "$(DEFAULTS='o.quiet = 1' salloc true 2>&1)" "a filter sets --quiet"
+expect_part "srun: defined options" "$(PRE='o.verbose = 1' srun true 2>&1)"
+expect_part "Submitted batch job" "$(PRE='o.quiet = 1' sbatch -H --wrap true)" "tools read this line"
+
 mkdir "$WORK/.slurm"
 printf '%s\r\n' $'\xef\xbb\xbf# mine' 'time = 12:00' tiem=1 'sbatch:*:comment=a=b' 'srun:*:time=1' '*:other:time=2' \
   '*:plain:job-name=here' mem=7 >"$WORK/.slurm/defaults"

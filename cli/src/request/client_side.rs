@@ -2,9 +2,16 @@
 
 use super::launch::LaunchOptions;
 use super::x11::X11Nodes;
-use crate::connect::{Export, Propagate};
+use crate::connect::{Export, Propagate, Reporter};
 
 impl ClientSide {
+    /// The reporter of the command line, with `--quiet` or `--verbose` from a later source such as a filter.
+    pub(crate) fn reporter(&self, of_line: Reporter) -> Reporter {
+        let verbose = i8::try_from(self.verbose).unwrap_or(i8::MAX);
+        let verbosity = if self.quiet || of_line.verbosity < 0 { -1 } else { of_line.verbosity.max(verbose) };
+        Reporter { verbosity, ..of_line }
+    }
+
     /// What is unknown if a submit gets no answer. The user has to know in which cluster to look.
     pub(crate) fn unknown_submit(&self) -> String {
         let place = self.cluster.as_ref().map(|name| format!(" to cluster {name}")).unwrap_or_default();

@@ -10,6 +10,7 @@ const RULE: &str = "-------------------- --------------------";
 impl Draft {
     /// Prints the options of all sources, with `-v`.
     pub(crate) fn report_options(&self, reporter: Reporter) {
+        let reporter = self.client.reporter(reporter);
         if reporter.verbosity > 0 {
             let line = |(name, value): (&&str, &Option<String>)| {
                 format!("{name:<20}: {}\n", self.shown(name, value.as_deref()))

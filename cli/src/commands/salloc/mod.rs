@@ -43,6 +43,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         draft.report_options(reporter);
         drafts.push(draft);
     }
+    let reporter = drafts[0].client.reporter(reporter);
     let operands = components.pop().unwrap_or_default().operands;
     let here = Here::look(&[vec!["salloc".to_owned()], words.to_vec()].concat());
     let site = match choose(&site, &mut drafts, &operands, &here, reporter) {

@@ -31,6 +31,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
 
 /// Both results are the exit code.
 fn submit(site: &Site, mut submission: Submission, reporter: Reporter) -> Result<u8, u8> {
+    let reporter = submission.client.reporter(reporter);
     let mut wishes = submission.client.clone();
     let chosen = choose_cluster(site, &mut wishes, || Ok(submission.clone().into_request()), reporter)?;
     let site = chosen.as_ref().unwrap_or(site);
@@ -143,7 +144,10 @@ fn draft(
     }
     from_environment(&mut draft, &SBATCH, variables).map_err(refuse)?;
     draft.apply_all(&parsed.options, Source::CommandLine).map_err(refuse)?;
+    // As in Slurm, the line with the job's id is printed even if `slurm_cli_pre_submit` sets `quiet`.
+    let is_quiet = draft.client.quiet;
     filter::pre_submit(&mut draft, argv).map_err(refuse)?;
+    draft.client.quiet = is_quiet;
     draft.report_options(reporter);
     Ok(draft)
 }

@@ -76,6 +76,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(bad) => return report(&bad, reporter),
     };
     draft.report_options(reporter);
+    let reporter = draft.client.reporter(reporter);
     if draft.client.x11.is_some() && inside != Inside::Nothing {
         reporter.error(
             "Ignoring --x11 option for a job step within an existing job. Set x11 options at job allocation time.",

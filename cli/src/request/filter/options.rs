@@ -13,8 +13,7 @@ use crate::request::draft::{Draft, Source};
 use crate::request::report::report;
 
 /// The command has acted on these before a filter runs.
-const READ_ONLY: [&str; 9] =
-    ["help", "het-group", "ignore-pbs", "jobid", "quiet", "usage", "verbose", "version", "wrap"];
+const READ_ONLY: [&str; 7] = ["help", "het-group", "ignore-pbs", "jobid", "usage", "version", "wrap"];
 
 pub(super) struct Options {
     pub table: &'static Table,
