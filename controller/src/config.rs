@@ -8,6 +8,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
 use muster_dialect::conf::{self, Diagnostic, Parsed, Severity, Source, Stored};
+use muster_fields::own::HostFiles;
 use muster_proto::durable::{ConfigFiles, ConfigRow};
 use nix::fcntl::OFlag;
 use prost::Message;
@@ -47,6 +48,17 @@ impl Source for Disk {
 /// Blocks: it reads the files.
 pub fn read(path: &Path) -> Parsed {
     conf::parse(&Disk, &path.to_string_lossy())
+}
+
+/// This host's `own` files, with the sister files of the version in force that it lacks. The error has one line for each fault.
+pub(crate) fn with_sisters(own: &ConfigFiles, in_force: &[(String, String)]) -> Result<ConfigFiles, String> {
+    let parsed = conf::parse(&HostFiles { own: &Stored(&own.texts()), in_force }, own.root());
+    if parsed.config.is_some() { Ok(parsed.files.into_iter().collect()) } else { Err(parsed.errors().join("\n")) }
+}
+
+/// Whether a version from this source has only put a changed `job_submit.lua` in force.
+pub(crate) fn is_only_filter(source: &str) -> bool {
+    conf::file_name(source) == conf::extensions::JOB_SUBMIT.name
 }
 
 /// The files of a version that users and nodes get.

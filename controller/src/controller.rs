@@ -62,6 +62,8 @@ pub struct Controller {
     /// Only with the REST API.
     /// The loops that only the REST API needs.
     of_rest: Vec<JoinHandle<()>>,
+    /// Only if the host has files of its own.
+    own_files: Option<JoinHandle<()>>,
 }
 
 impl Controller {
@@ -136,7 +138,12 @@ impl Controller {
         }
         let is_on_disk = matches!(controller.settings.store, StoreKind::Disk(_));
         let snapshots = is_on_disk.then(|| tokio::spawn(snapshots::run(controller.clone())));
-        Ok(Self { controller, stop, serving, joining, health, snapshots, of_rest })
+        Ok(Self { controller, stop, serving, joining, health, snapshots, of_rest, own_files: None })
+    }
+
+    /// Puts these files in force whenever they have changed on this host.
+    pub fn follow_own_files(&mut self, files: join::OwnFiles) {
+        self.own_files = Some(tokio::spawn(join::follow_own_files(self.controller.clone(), files)));
     }
 
     /// Adds files of the daemon to this controller's regular trials.
@@ -216,7 +223,7 @@ impl Controller {
     pub async fn stop(mut self) {
         self.joining.abort();
         self.health.abort();
-        self.snapshots.iter().chain(&self.of_rest).for_each(JoinHandle::abort);
+        self.snapshots.iter().chain(&self.of_rest).chain(&self.own_files).for_each(JoinHandle::abort);
         if let Some(member) = self.controller.member() {
             // If all controllers stop at once, no other one accepts it.
             if tokio::time::timeout(HAND_OVER, member.hand_over()).await.is_err() {

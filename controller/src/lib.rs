@@ -49,6 +49,7 @@ mod web;
 pub use config::{parse as parse_config, read as read_config, stored as stored_config};
 pub use controller::{Controller, StartError};
 pub use copy::SnapshotCopy;
+pub use join::OwnFiles;
 pub use services::fence_agents::{FenceAction, FenceAgents, FenceCall, FenceSaid, NoAgents, ProcessAgents};
 pub use services::interpreter::{Interpreter, LUA_WORKER, run_lua_worker};
 pub use services::mail::{Mail, MailProg, Mailer, NoMail};

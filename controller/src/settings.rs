@@ -35,7 +35,7 @@ pub struct Settings {
     pub store: StoreKind,
     /// The files that this controller starts with. Used until the cluster's configuration is known, and by `muster init`.
     pub files: ConfigFiles,
-    /// Reads the host's own files. They are only compared, and never put in force.
+    /// Reads the host's own files. It may block.
     pub read_files: ReadFiles,
     /// Client ports of the other controllers, `host:port`. A controller with an empty store asks them to be admitted.
     pub controllers: Vec<String>,

@@ -138,6 +138,8 @@ kill_leader() {
   until_true 60 "a leader" find_leader || exit 1
   kill -9 "$(cat "$DIR/run/$LEADER.pid")"
   until_true 60 "the end of $LEADER" is_gone "$LEADER" || exit 1
+  # A scenario may be in the middle of an edit, which this start must not put in force.
+  rm -f "$DIR"/state/*/"$LEADER"/seen-files
   start_controller "$LEADER"
   delay_return "$LEADER"
   echo "$LEADER" >>"$DIR/log/kills"

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Nodes and controllers obey the version in force, whatever their own files say: also after SIGHUP and a restart.
+# Nodes and controllers obey the version in force, whatever their unchanged or faulty files say: also after SIGHUP and a restart.
 # docs/operating/configure.md.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain

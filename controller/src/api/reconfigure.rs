@@ -1,6 +1,6 @@
 //! Puts a new configuration version in force, for the whole cluster at once.
 
-use muster_dialect::conf::{Diagnostic, Origin, PastVersion, Severity, Statements};
+use muster_dialect::conf::{Diagnostic, Origin, PastVersion, Severity, Statements, directory_of};
 use muster_dialect::errno;
 use muster_model::cluster::setting_beyond;
 use muster_proto::durable::{ApplyConfig, ConfigFiles, ConfigRow, command};
@@ -58,7 +58,8 @@ impl Call<'_> {
     /// Refuses the files of a host if they would undo a version. Returns the version that must still be in force when
     /// they are applied, so that none slips in between.
     async fn check_base(&self, files: &ConfigFiles, request: &Reconfigure) -> Result<u64, Refusal> {
-        if request.force || request.source.is_empty() {
+        // A changed script comes with the other files of its base version, and its controller has compared it with the history.
+        if request.force || request.source.is_empty() || config::is_only_filter(&request.source) {
             return Ok(request.base_version);
         }
         self.member.local.replica.read_index().await?;
@@ -66,7 +67,10 @@ impl Call<'_> {
         let Some(newest) = rows.last().filter(|row| row.files.as_ref() != Some(files)) else {
             return Ok(rows.last().map_or(0, |row| row.version));
         };
-        let base_version = if request.base_version == 0 { newest.version } else { request.base_version };
+        // A tool may write a script and slurm.conf together, and the script may have come in force by itself since.
+        let mut since_base = rows.iter().filter(|row| row.version > request.base_version);
+        let has_base = request.base_version != 0 && since_base.any(|row| !config::is_only_filter(&row.source));
+        let base_version = if has_base { request.base_version } else { newest.version };
         let mut same_files = request.same_files.clone();
         same_files.push(format!("{}:{}", self.caller.host, request.source));
         let files = files.texts();
@@ -89,6 +93,8 @@ fn undone(files: &[(String, String)], rows: &[ConfigRow], same_files: &[String])
         statements: Statements::of(&row.files.as_ref().map(ConfigFiles::texts).unwrap_or_default()),
         origin: match &row.source[..] {
             "" => Origin::Cluster,
+            // It shows nothing about the other files of its host.
+            source if config::is_only_filter(source) => Origin::Cluster,
             source if same_files.contains(&format!("{}:{source}", row.host)) => Origin::SameFiles,
             _ => Origin::OtherFiles,
         },
@@ -97,11 +103,20 @@ fn undone(files: &[(String, String)], rows: &[ConfigRow], same_files: &[String])
     let mut lines = Vec::new();
     for (version, change) in Statements::of(files).undone(&history) {
         let Some(row) = rows.iter().find(|row| row.version == version) else { continue };
+        if is_own_filter(row, same_files) {
+            continue;
+        }
         let why = if row.why.is_empty() { String::new() } else { format!(": {}", row.why) };
         lines.push(format!("version {version} by {} on {}{why}", row.by_user, row.host));
         lines.extend(change.iter().map(|line| format!("  {line}")));
     }
     lines
+}
+
+/// Whether the version only has the script that lay beside one of `same_files`. An edit of that script may undo it.
+fn is_own_filter(row: &ConfigRow, same_files: &[String]) -> bool {
+    let place = format!("{}:{}", row.host, directory_of(&row.source));
+    config::is_only_filter(&row.source) && same_files.iter().any(|files| directory_of(files) == place)
 }
 
 /// Refuses files with errors, and lists all of them. Returns the warnings for the operator, and the notes that the

@@ -91,6 +91,15 @@ impl Plan {
         })
     }
 
+    /// The host's own files as the start has read them. `None`: they have errors.
+    pub(super) fn own_files(&self) -> Option<ConfigFiles> {
+        match &self.beside_stored {
+            None => Some(self.files.clone()),
+            Some(own) if own.config.is_some() => Some(own.files.iter().cloned().collect()),
+            Some(_) => None,
+        }
+    }
+
     /// Creates the directory. Only SlurmUser can access it.
     pub(super) fn prepare_state_dir(&self) -> Result<()> {
         let dir = &self.state_dir;

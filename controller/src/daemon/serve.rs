@@ -5,15 +5,16 @@ use std::sync::Arc;
 use anyhow::{Context, Result, anyhow};
 use muster_channel::tls::Protected;
 use muster_channel::{EarlySignals, Platform};
-use muster_controller::{Controller, MailProg, NameService, ProcessAgents, Settings, priority, read_config};
+use muster_controller::{Controller, MailProg, NameService, OwnFiles, ProcessAgents, Settings, priority, read_config};
 use muster_raft_store::StoreKind;
 use tokio::runtime::{Builder, Handle};
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::sync::oneshot;
+use tokio::sync::{Notify, oneshot};
 
 use super::auth;
 use super::pid_file::PidFile;
 use super::plan::Plan;
+use super::start_config::is_copy;
 use super::state_record::StateRecord;
 use super::{own_files, tls};
 
@@ -123,7 +124,7 @@ fn lower_priority() {
 
 /// Calls `ready` when no signal can kill the process any more.
 async fn follow_signals(
-    controller: Controller,
+    mut controller: Controller,
     mut record: Option<StateRecord>,
     plan: &Plan,
     early: EarlySignals,
@@ -142,16 +143,20 @@ async fn follow_signals(
         "serving"
     );
     ready();
+    let reload = Arc::new(Notify::new());
+    if !is_copy(&plan.conf_path) {
+        let (path, at_start) = (plan.conf_path.clone(), plan.own_files());
+        controller.follow_own_files(OwnFiles { path, at_start, reload: reload.clone() });
+    }
     loop {
         tokio::select! {
             why = controller.failed() => return ended(controller, why),
             () = controller.until_member(), if record.is_some() => record.take().map_or((), StateRecord::write),
             () = controller.until_shutdown() => break,
-            () = own_files::filter_loop(&plan.conf_path, || controller.config()) => {}
             _ = terminate.recv() => break,
             _ = interrupt.recv() => break,
             _ = user2.recv() => muster_channel::log::reopen(),
-            _ = hang_up.recv() => on_hang_up(&controller, plan),
+            _ = hang_up.recv() => on_hang_up(&controller, plan, &reload),
         }
     }
     tracing::info!("stopping");
@@ -169,11 +174,12 @@ fn ended(controller: Controller, why: String) -> Result<()> {
     Err(anyhow!(why))
 }
 
-/// SIGHUP puts nothing in force: logrotate sends it too, whatever this host's files say at that moment.
-fn on_hang_up(controller: &Controller, plan: &Plan) {
+/// logrotate sends SIGHUP too, so it has no effect on the cluster unless this host's files have changed.
+fn on_hang_up(controller: &Controller, plan: &Plan, reload: &Notify) {
     muster_channel::log::reopen();
+    reload.notify_one();
     if let Some(config) = controller.config() {
-        tracing::info!(version = config.version, "SIGHUP: the configuration in force stays");
+        tracing::info!(version = config.version, "SIGHUP: looking for changed files");
         tokio::spawn(own_files::compare(config, plan.conf_path.clone()));
     }
 }

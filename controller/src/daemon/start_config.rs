@@ -94,8 +94,8 @@ pub(super) fn difference(own: &Parsed, path: &Path, version: u64, files: &Config
         lines.push(format!("{path} has errors: this controller uses the stored version {version}"));
     } else if own.fingerprints().iter().any(|(name, hash)| in_force.get(name) != Some(hash)) {
         lines.push(format!(
-            "{path} differs from the stored version {version}, which this controller uses: \
-             \"muster config diff\" shows how, and \"scontrol reconfigure\" puts the files in force"
+            "{path} differs from the stored version {version}, which stays in force unless the files have just changed: \
+             \"muster config diff\" shows how, and \"scontrol reconfigure\" puts them in force"
         ));
     }
     lines

@@ -7,6 +7,7 @@
 //! ```
 
 mod admission;
+mod own_files;
 mod removal;
 mod request;
 mod start_replica;
@@ -16,5 +17,7 @@ mod trust;
 mod watchdog;
 
 pub(crate) use admission::{ask_until_member, update_address};
+pub use own_files::OwnFiles;
+pub(crate) use own_files::follow_own_files;
 pub(crate) use start_replica::{open_replica, start_replica};
 pub(crate) use superseded::is_superseded;

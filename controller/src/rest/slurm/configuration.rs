@@ -7,17 +7,17 @@ use std::time::Duration;
 use futures::future::join_all;
 use muster_channel::Home;
 use muster_channel::outside::Lane;
-use muster_dialect::conf::{self, Stored, fingerprints};
+use muster_dialect::conf::fingerprints;
 use muster_dialect::errno;
-use muster_fields::own::{HostFiles, same_files};
+use muster_fields::own::same_files;
 use muster_fields::{Problem, json};
 use muster_model::config::InForce;
-use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{ConfigText, HostConfig, ListHostConfigs, Reconfigure, ShowConfig};
 
 use super::cluster::{PING_MAX, controllers};
+use crate::config::with_sisters;
 use crate::request::Refusal;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, problem_of, unexpected};
@@ -76,11 +76,6 @@ async fn with_own_files(call: &mut RestCall) -> Result<Reconfigure, Problem> {
     call.host = nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned();
     let same_files = same_files(host_configs(call).await, &fingerprints(files.iter()));
     Ok(Reconfigure { source: files.root().to_owned(), files: Some(files), same_files, ..request })
-}
-
-fn with_sisters(own: &ConfigFiles, in_force: &[(String, String)]) -> Result<ConfigFiles, String> {
-    let parsed = conf::parse(&HostFiles { own: &Stored(&own.texts()), in_force }, own.root());
-    if parsed.config.is_some() { Ok(parsed.files.into_iter().collect()) } else { Err(parsed.errors().join("\n")) }
 }
 
 /// What the controllers that respond say about their own files.

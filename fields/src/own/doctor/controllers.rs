@@ -10,13 +10,25 @@ use super::findings::{Check, Findings, Level};
 pub const USERS_SUBJECT: &str = "the look-up of users";
 /// The subject of the trouble of a controller that cannot use the stored settings for authentication or TLS.
 pub const PROTECTION_SUBJECT: &str = "AuthType or TLSType";
+/// The subject of the trouble of a controller whose changed files were refused.
+pub const CHANGED_FILES_SUBJECT: &str = "the activation of changed files";
+/// The subject of the trouble of a controller whose changed submit filter was refused.
+pub const CHANGED_FILTER_SUBJECT: &str = "the activation of job_submit.lua";
 
 /// Logs of such hosts are hard to compare. The cluster's time accepts a jump of as much without asking.
 const CLOCK_WARN_S: u64 = 5;
 /// munge refuses credentials at 300 s.
 const CLOCK_FAIL_S: u64 = 60;
 /// No job and no record depends on these, so their troubles are only warnings.
-const MINOR_SUBJECTS: [&str; 5] = ["GPU order", "MailProg", "SlurmctldPidFile", "SlurmdPidFile", "strigger"];
+const MINOR_SUBJECTS: [&str; 7] = [
+    CHANGED_FILES_SUBJECT,
+    CHANGED_FILTER_SUBJECT,
+    "GPU order",
+    "MailProg",
+    "SlurmctldPidFile",
+    "SlurmdPidFile",
+    "strigger",
+];
 
 /// What each controller says about itself. They were asked between the two times of `asked_s`, by this host's clock.
 pub fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer], asked_s: (u64, u64)) {

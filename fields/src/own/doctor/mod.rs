@@ -11,7 +11,9 @@ mod proof;
 use muster_proto::wire::{FenceList, NodeList, ReplicaList};
 
 pub use self::advice::Advice;
-pub use self::controllers::{PROTECTION_SUBJECT, USERS_SUBJECT, check_answers};
+pub use self::controllers::{
+    CHANGED_FILES_SUBJECT, CHANGED_FILTER_SUBJECT, PROTECTION_SUBJECT, USERS_SUBJECT, check_answers,
+};
 pub use self::findings::{Check, Findings, Level, Report};
 pub use self::nodes::{check_power_rules, serves, sleeps};
 use super::ControllerAnswer;
