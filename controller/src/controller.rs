@@ -18,7 +18,7 @@ use crate::context::{ControllerContext, ControllerParts};
 use crate::services::health::{HealthChecks, SiteChecks, Situation};
 use crate::services::users::Users;
 use crate::settings::{Settings, advertised_address};
-use crate::{config, join, rest, routes, snapshots};
+use crate::{config, join, leader, rest, routes, snapshots};
 
 /// Why a controller does not start.
 #[derive(Debug, Error)]
@@ -64,6 +64,7 @@ pub struct Controller {
     of_rest: Vec<JoinHandle<()>>,
     /// Only if the host has files of its own.
     own_files: Option<JoinHandle<()>>,
+    primary_programs: JoinHandle<()>,
 }
 
 impl Controller {
@@ -138,7 +139,8 @@ impl Controller {
         }
         let is_on_disk = matches!(controller.settings.store, StoreKind::Disk(_));
         let snapshots = is_on_disk.then(|| tokio::spawn(snapshots::run(controller.clone())));
-        Ok(Self { controller, stop, serving, joining, health, snapshots, of_rest, own_files: None })
+        let primary_programs = tokio::spawn(leader::follow_leadership(controller.clone(), stop.subscribe()));
+        Ok(Self { controller, stop, serving, joining, health, snapshots, of_rest, own_files: None, primary_programs })
     }
 
     /// Puts these files in force whenever they have changed on this host.
@@ -239,6 +241,8 @@ impl Controller {
                 abort.abort();
             }
         }
+        // `SlurmctldPrimaryOffProg` has its own deadline. An error means that the task has panicked, which is logged.
+        let _ = self.primary_programs.await;
         if let Some(member) = self.controller.member() {
             member.stop().await;
         }

@@ -32,6 +32,9 @@ impl Call<'_> {
             // Its partitions may allow other groups now.
             self.set_user(spec, &job.components, user).await?;
         }
+        if let Some(spec) = &job.spec {
+            self.check_array_tasks(spec)?;
+        }
         // Commands send it unasked, so it must not need a feature level.
         task_options(job.spec.iter_mut().chain(&mut job.components)).for_each(|it| it.requested_context.clear());
         if let Err(refusal) = self.admit_buffers(&mut job).await {
@@ -96,6 +99,7 @@ impl Call<'_> {
         let update = Box::pin(self.filter_update(UpdateJob { filtered: None, ..update })).await?;
         update.spec.iter().try_for_each(check_name)?;
         let message = update.filtered.clone().unwrap_or_default().message;
+        self.check_shrink(&update).await.map_err(|refusal| with_message(refusal, &message))?;
         self.change(command::Body::UpdateJob(update)).await.map_err(|refusal| with_message(refusal, &message))
     }
 

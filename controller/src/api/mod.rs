@@ -42,6 +42,7 @@ mod route;
 mod serve;
 mod server;
 mod shutdown;
+mod site_limits;
 mod snapshot;
 mod start_trial;
 mod state_check;

@@ -1,8 +1,9 @@
 //! A new job.
 
 use muster_dialect::hostlist;
-use muster_proto::durable::{Answer, JobSpec, SubmitJob, command};
+use muster_proto::durable::{Answer, JobKind, JobSpec, SubmitJob, command};
 use muster_proto::wire::{Submit, Submitted, reply};
+use tokio::time::Instant;
 
 use super::call::{ApiResult, Call};
 use crate::filters::with_message;
@@ -12,6 +13,7 @@ use crate::views;
 impl Call<'_> {
     pub(super) async fn submit(&self, request: Submit) -> ApiResult {
         self.require_leader()?;
+        let began = Instant::now();
         if let Some(first) = self.first_answer().await? {
             return self.submitted(first);
         }
@@ -26,7 +28,24 @@ impl Call<'_> {
             return Ok(reply::Body::Submitted(Submitted { message, ..estimate }));
         }
         let job = self.store(job).await?;
-        self.submitted(self.propose(command::Body::SubmitJob(job)).await.map_err(told)?)
+        let answer = self.propose(command::Body::SubmitJob(job)).await.map_err(told)?;
+        self.log_submit(answer.sluid, began.elapsed().as_micros());
+        self.submitted(answer)
+    }
+
+    /// Writes Slurm's line. The scheduler places a job after its submit, so that of an allocation names no nodes.
+    fn log_submit(&self, sluid: u64, usec: u128) {
+        let found = self.member.local.read(|cluster| Some((cluster.jobs.get(sluid)?.clone(), cluster.priorities())));
+        let Some((job, priorities)) = found else { return };
+        let (id, sluid) = (job.row.job_id, muster_dialect::sluid::sluid(sluid));
+        if job.kind() != JobKind::Batch {
+            tracing::info!("sched: _slurm_rpc_allocate_resources JobId={id} NodeList=(null) usec={usec}");
+        } else if job.row.het_job_id != 0 {
+            tracing::info!("_slurm_rpc_submit_batch_het_job: JobId={id} SLUID={sluid} usec={usec}");
+        } else {
+            let priority = job.priority(&priorities, self.member.now_ms());
+            tracing::info!("_slurm_rpc_submit_batch_job: JobId={id} SLUID={sluid} InitPrio={priority} usec={usec}");
+        }
     }
 
     fn submitted(&self, answer: Answer) -> ApiResult {

@@ -12,6 +12,7 @@ impl Call<'_> {
         if self.caller.uid != self.controller.settings.own_uid {
             return Err(Refusal::denied());
         }
+        self.check_triggers_allowed()?;
         // The controllers run its program.
         self.require_admin_host()?;
         let controllers = Some(self.member.controller_status());

@@ -10,6 +10,7 @@ mod fallback;
 mod lost_entries;
 mod peers;
 mod replica;
+mod site_programs;
 mod web_addresses;
 
 pub(crate) use admin_hosts::AdminHosts;

@@ -5,6 +5,9 @@ use crate::context::ControllerContext;
 /// `MetricsAuthUsers` names the users that may read metrics. Plain HTTP has no credential,
 /// so every reader is refused then.
 pub(super) fn refuses_all(controller: &ControllerContext) -> Option<String> {
+    if let Some(why) = refuses_http(controller) {
+        return Some(why);
+    }
     let asked = text(controller, "MetricsAuthUsers").is_some_and(|users| !users.is_empty());
     asked.then(|| {
         "MetricsAuthUsers is set, and this version cannot authenticate readers, so metrics are not shown. To see them, remove \
@@ -15,6 +18,9 @@ pub(super) fn refuses_all(controller: &ControllerContext) -> Option<String> {
 
 /// The same for the pages that name nodes, users and accounts. As in Slurm, a site has to ask for them.
 pub(super) fn refuses_names(controller: &ControllerContext) -> Option<String> {
+    if let Some(why) = refuses_http(controller) {
+        return Some(why);
+    }
     let why = if text(controller, "MetricsType").is_none_or(|plugin| !plugin.ends_with("openmetrics")) {
         "This page names nodes, users or accounts to every reader. To serve it, set MetricsType=metrics/openmetrics.\n"
     } else if !shows_users(controller) {
@@ -32,9 +38,19 @@ pub(super) fn shows_users(controller: &ControllerContext) -> bool {
         Some(config) => !config.conf.private_data.is_empty(),
         None => !controller.local_config.private_data.is_empty(),
     };
-    let ignored = text(controller, "MetricsParameters")
-        .is_some_and(|words| words.split(',').any(|word| word.trim().eq_ignore_ascii_case("ignore_private_data")));
-    !private || ignored
+    !private || has_word(controller, "MetricsParameters", "ignore_private_data")
+}
+
+/// `/healthz` and `/readyz` stay: they say nothing about the site, and without them Kubernetes would restart the controller.
+fn refuses_http(controller: &ControllerContext) -> Option<String> {
+    if !has_word(controller, "CommunicationParameters", "disable_http") {
+        return None;
+    }
+    Some("CommunicationParameters=disable_http is set, so metrics are not shown.\n".to_owned())
+}
+
+fn has_word(controller: &ControllerContext, key: &str, wanted: &str) -> bool {
+    text(controller, key).is_some_and(|words| words.split(',').any(|word| word.trim().eq_ignore_ascii_case(wanted)))
 }
 
 fn text(controller: &ControllerContext, key: &str) -> Option<String> {

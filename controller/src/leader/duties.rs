@@ -12,9 +12,9 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, key_samples, liveness, membership,
-    moves, old_history, outbox, ports, readings, retention, schedule, silence, standby, state_check, summon, time,
-    timers, work,
+    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, job_log, key_samples, liveness,
+    membership, moves, old_history, outbox, ports, readings, reservation_programs, retention, schedule, silence,
+    standby, state_check, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -101,6 +101,7 @@ async fn record_election(term: &Term) {
 /// All duties. They end when the set is dropped.
 fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     let mut duties = JoinSet::new();
+    duties.spawn(job_log::run(term.clone()));
     duties.spawn(schedule::run(term.clone(), standing));
     duties.spawn(dispatch::run(term.clone()));
     duties.spawn(hand_config::run(term.clone()));
@@ -122,6 +123,7 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(crontabs::run(term.clone()));
     duties.spawn(readings::run(term.clone()));
     duties.spawn(calls::run(term.clone()));
+    duties.spawn(reservation_programs::run(term.clone()));
     duties.spawn(buffers::stage_in_loop(term.clone()));
     duties.spawn(buffers::call_loop(term.clone()));
     duties.spawn(work::run(term.clone()));

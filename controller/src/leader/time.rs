@@ -10,6 +10,7 @@ use muster_proto::durable::{
 use tokio::time::Instant;
 
 use super::late_nodes::RecentlySilent;
+use super::reservation_programs;
 use super::term::Term;
 use crate::services::{next_start_ms, utc_offset_s};
 
@@ -128,5 +129,7 @@ async fn advance_reservations(term: &Term, now_ms: u64) {
     }
     let next = due.iter().map(|row| NextOccurrence { name: row.name.clone(), start_ms: next_start_ms(row, now_ms) });
     let advance = AdvanceReservations { reservations: next.collect() };
-    let _ = term.member.proposer.propose_as_leader(command::Body::AdvanceReservations(advance)).await;
+    if term.member.proposer.propose_as_leader(command::Body::AdvanceReservations(advance)).await.is_ok() {
+        reservation_programs::after_advance(term, &due);
+    }
 }

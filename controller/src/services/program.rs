@@ -47,9 +47,26 @@ pub enum ProgramKind {
     Feed,
     /// An agent of fence.conf.
     FenceAgent,
+    /// `ResvProlog`
+    ReservationProlog,
+    /// `ResvEpilog`
+    ReservationEpilog,
+    /// `SlurmctldPrimaryOnProg`
+    PrimaryOn,
+    /// `SlurmctldPrimaryOffProg`
+    PrimaryOff,
 }
 
 impl ProgramKind {
+    /// The programs that only tell the site of an event. No job waits for them.
+    pub(crate) const OF_EVENTS: [Self; 4] =
+        [Self::ReservationProlog, Self::ReservationEpilog, Self::PrimaryOn, Self::PrimaryOff];
+
+    /// The path of one of [`Self::OF_EVENTS`].
+    pub(crate) fn path_in(self, config: &Config) -> Option<String> {
+        config.setting(self.key()).map(ToString::to_string).filter(|path| !path.is_empty())
+    }
+
     /// Where an operator finds the program's path.
     pub(crate) const fn key(self) -> &'static str {
         match self {
@@ -63,6 +80,10 @@ impl ProgramKind {
             Self::Mail => "MailProg",
             Self::Feed => "JobCompLoc",
             Self::FenceAgent => "Agent of fence.conf",
+            Self::ReservationProlog => "ResvProlog",
+            Self::ReservationEpilog => "ResvEpilog",
+            Self::PrimaryOn => "SlurmctldPrimaryOnProg",
+            Self::PrimaryOff => "SlurmctldPrimaryOffProg",
         }
     }
 
@@ -84,6 +105,10 @@ impl ProgramKind {
             Self::Mail => lane_of!(Mail),
             Self::Feed => lane_of!(Feed),
             Self::FenceAgent => lane_of!(FenceAgent),
+            Self::ReservationProlog => lane_of!(ReservationProlog),
+            Self::ReservationEpilog => lane_of!(ReservationEpilog),
+            Self::PrimaryOn => lane_of!(PrimaryOn),
+            Self::PrimaryOff => lane_of!(PrimaryOff),
         }
     }
 }

@@ -41,7 +41,8 @@ pub(super) fn is_failure(finding: &Finding) -> bool {
 
 /// The keys of the programs and scripts without which a controller should leave the lead to another one.
 pub(super) fn needed_keys(config: &Config) -> Vec<&'static str> {
-    let kinds = configured(config).into_iter().map(|(kind, _)| kind).filter(|kind| *kind != ProgramKind::Mail);
+    let is_needed = |kind: &ProgramKind| *kind != ProgramKind::Mail && !ProgramKind::OF_EVENTS.contains(kind);
+    let kinds = configured(config).into_iter().map(|(kind, _)| kind).filter(is_needed);
     let mut keys: Vec<&str> = kinds.map(ProgramKind::key).collect();
     keys.dedup();
     keys.extend(script_files(config).map(|file| file.extension.name));
@@ -131,6 +132,11 @@ fn configured(config: &Config) -> BTreeSet<(ProgramKind, String)> {
     }
     if let Some(Feed::Program(path)) = config.feed() {
         add(ProgramKind::Feed, &path);
+    }
+    for kind in ProgramKind::OF_EVENTS {
+        if let Some(path) = kind.path_in(config) {
+            add(kind, &path);
+        }
     }
     if !["", DEFAULT_MAIL_PROG].contains(&config.mail_prog.as_str()) {
         add(ProgramKind::Mail, &config.mail_prog);
