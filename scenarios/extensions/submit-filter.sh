@@ -75,6 +75,18 @@ api alice POST job/submit "$(job true)"
 expect_error 422 2002
 expect_part closed "$(got '.errors[0].source')"
 
+# Flags and resources have Slurm's numbers, and a frequency of the filter reaches the job's steps.
+must scontrol create reservation ReservationName=r Start=now+1day Duration=1 Nodes=n1 Users=root Flags=MAINT,WEEKLY
+submit_filter <<'END'
+function slurm_job_submit(j, parts) j.cpu_freq_max, j.comment = 2000000, parts.main.flags .. ',' .. slurm.reservations.r.flags end
+function slurm_job_modify(change, job) change.admin_comment = job.tres_req_str:match('^1=%d+,2=%d+,4=%d+') end
+END
+submit alice -H -n2 --mem=1G -o "$WORK/frequency" --wrap 'echo $SLURM_CPU_FREQ_REQ'
+must as alice scontrol release "$JOB"
+expect "1,32785 1=2,2=1024,4=1" "$(job_values Comment AdminComment)"
+await 20 2000000 cat frequency
+must scontrol delete ReservationName=r
+
 # Only the leader counts for `throttle`.
 unset SCENARIO_KILL_LEADER
 use_plugins() { sed -i "s/^JobSubmitPlugins=.*/JobSubmitPlugins=$1/" "$SLURM_CONF" && must scontrol reconfigure; }

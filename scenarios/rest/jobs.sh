@@ -53,3 +53,8 @@ api alice POST job/submit "" --data-binary @huge
 expect 413 "$STATUS"
 api alice POST job/submit "$(job true 'excluded_nodes: ["a[1-40000]"]' | jq '{jobs: [.job, .job]}')"
 expect_error 422 9000 "components that name too many nodes"
+
+must_api alice POST job/submit "$(job true 'hold: true, cpu_frequency: "low", tres_freq: "gpu:high", minimum_cpus: 3')"
+must_api alice GET "job/$(got .job_id)"
+expect '[2147483649,2155872256,"gpu:high",3]' \
+  "$(got '.jobs[0] | [.cpu_frequency_maximum.number, .cpu_frequency_governor.number, .tres_freq, .cpus.number]')" "fields that are read back"

@@ -35,6 +35,7 @@ impl Call<'_> {
         if let Some(spec) = &job.spec {
             self.check_array_tasks(spec)?;
         }
+        name_cpu_frequency(&mut job);
         // Commands send it unasked, so it must not need a feature level.
         task_options(job.spec.iter_mut().chain(&mut job.components)).for_each(|it| it.requested_context.clear());
         if let Err(refusal) = self.admit_buffers(&mut job).await {
@@ -168,6 +169,22 @@ fn lower_level(spec: &mut JobSpec) {
         pool.truncate(request.min_nodes.max(1) as usize);
         (request.required_nodes, request.max_nodes) = (hostlist::fold(&pool), request.min_nodes);
     }
+}
+
+/// Steps take the frequency from the job's environment. sbatch has put it there, but the REST API and filters have not.
+fn name_cpu_frequency(job: &mut SubmitJob) {
+    const START: &[u8] = b"SLURM_CPU_FREQ_REQ=";
+    let Some(options) = job.spec.as_ref().and_then(|spec| spec.exec.task_options.as_ref()) else { return };
+    // An empty environment is that of an allocation, or one that was stored ahead.
+    if options.cpu_frequency.is_empty() || job.environment.is_empty() {
+        return;
+    }
+    let variable = [START, options.cpu_frequency.as_bytes()].concat();
+    let mut variables: Vec<&[u8]> = job.environment.split(|byte| *byte == 0).filter(|it| !it.is_empty()).collect();
+    variables.retain(|it| !it.starts_with(START));
+    variables.push(&variable);
+    let environment = variables.into_iter().flat_map(|it| it.iter().copied().chain([0])).collect();
+    job.environment = environment;
 }
 
 fn task_options<'a>(jobs: impl Iterator<Item = &'a mut JobSpec>) -> impl Iterator<Item = &'a mut TaskOptions> {

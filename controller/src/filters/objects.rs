@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use muster_fields::records::Job;
 use muster_fields::script::ScriptValue::{self, Integer, Nil, Remote};
-use muster_fields::script::{NO_VAL, WriteError, job_field, job_record};
+use muster_fields::script::{MEM_PER_CPU, NO_VAL, WriteError, filter_field, filter_record};
 use muster_lua::Question;
 use muster_proto::wire::ListJobs;
 
@@ -59,7 +59,7 @@ impl FilterCall<'_> {
         let job = records::remote(JOB.to_owned(), self.fields());
         let all = [
             Some(job),
-            record.as_ref().map(job_record),
+            record.as_ref().map(|job| filter_record(job, &self.chain.config.conf)),
             Some(records::partitions(member, owner)),
             Some((*sender_uid).into()),
         ];
@@ -98,6 +98,9 @@ impl FilterCall<'_> {
             Err(WriteError::Ignored) => return Ok(None),
             Err(WriteError::Invalid) => return Err(invalid(name, value)),
         }
+        if name == "pn_min_memory" && value.number() == Some(MEM_PER_CPU) {
+            self.warn(format!("{JOB}.{name} was rounded to 0, which means all memory: write min_mem_per_cpu"));
+        }
         let changed = self.fields().into_iter().zip(before).filter(|(new, old)| new != old);
         Ok(Some(ScriptValue::Table(changed.map(|((name, new), _)| (name.into(), new)).collect())))
     }
@@ -109,14 +112,15 @@ impl FilterCall<'_> {
 
     async fn job_column(&self, name: String) -> Result<Option<ScriptValue>, String> {
         let (jobs, runtime) = (self.jobs.clone(), self.chain.controller.settings.listing_handle());
-        let column =
-            runtime.spawn(async move { jobs.iter().map(|job| job_field(job, &name)).collect::<Option<Vec<_>>>() });
+        let config = self.chain.config.clone();
+        let column = runtime.spawn(async move {
+            jobs.iter().map(|job| filter_field(job, &name, &config.conf)).collect::<Option<Vec<_>>>()
+        });
         Ok(column.await.map_err(|why| why.to_string())?.map(|values| ScriptValue::list(1, values)))
     }
 }
 
 pub(super) fn invalid(name: &str, value: &ScriptValue) -> String {
-    let advice = if name == "pn_min_memory" { ": write min_mem_per_cpu or min_mem_per_node" } else { "" };
     let shown = value.as_text().unwrap_or_else(|| if *value == Nil { "nil" } else { "this value" }.to_owned());
-    format!("{JOB}.{name} cannot be {shown}{advice}")
+    format!("{JOB}.{name} cannot be {shown}")
 }

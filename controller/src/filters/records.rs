@@ -10,7 +10,8 @@ use muster_fields::script::ScriptValue::{self, Integer};
 use muster_fields::script::{INFINITE, NO_VAL};
 use muster_model::config::Partition;
 use muster_model::policy::partition::admits_groups;
-use muster_proto::durable::{Identity, Policy};
+use muster_model::policy::reservation::has_flag;
+use muster_proto::durable::{Identity, Policy, ReservationFlag};
 use muster_proto::wire::{ListJobs, ReservationInfo};
 
 use super::chain::Chain;
@@ -22,6 +23,30 @@ use crate::views::{self, ListedJob};
 pub(super) const PARTITION: &str = "part_list.";
 /// In `max_oversubscribe`.
 const SHARED_FORCE: u32 = 1 << 15;
+/// Slurm's bit for each flag of a reservation.
+const RESERVATION_BITS: [(ReservationFlag, u8); 21] = [
+    (ReservationFlag::Maint, 0),
+    (ReservationFlag::Daily, 2),
+    (ReservationFlag::Weekly, 4),
+    (ReservationFlag::IgnoreJobs, 6),
+    (ReservationFlag::AnyNodes, 8),
+    (ReservationFlag::StaticAlloc, 10),
+    (ReservationFlag::PartNodes, 12),
+    (ReservationFlag::Overlap, 14),
+    (ReservationFlag::SpecNodes, 15),
+    (ReservationFlag::TimeFloat, 17),
+    (ReservationFlag::Replace, 18),
+    (ReservationFlag::AllNodes, 19),
+    (ReservationFlag::PurgeComp, 20),
+    (ReservationFlag::Weekday, 21),
+    (ReservationFlag::Weekend, 23),
+    (ReservationFlag::Flex, 25),
+    (ReservationFlag::NoHoldJobsAfter, 29),
+    (ReservationFlag::ReplaceDown, 30),
+    (ReservationFlag::Magnetic, 32),
+    (ReservationFlag::Hourly, 35),
+    (ReservationFlag::UserDelete, 39),
+];
 
 type Fields = Vec<(&'static str, ScriptValue)>;
 
@@ -86,7 +111,7 @@ fn partition(it: &Partition, cpus: u64) -> Fields {
         ("deny_accounts", list(&it.deny_accounts)),
         ("deny_qos", list(&it.deny_qos)),
         ("flag_default", u32::from(it.default).into()),
-        ("flags", u32::from(it.default).into()),
+        ("flags", partition_flags(it).into()),
         ("max_cpus_per_node", most(it.max_cpus_per_node)),
         ("max_cpus_per_socket", most(None)),
         ("max_mem_per_cpu", (it.max_mem_per_cpu_mib != 0).then_some(it.max_mem_per_cpu_mib).into()),
@@ -106,6 +131,21 @@ fn partition(it: &Partition, cpus: u64) -> Fields {
         ("total_cpus", cpus.into()),
         ("total_nodes", (it.nodes.len() as u64).into()),
     ]
+}
+
+fn partition_flags(it: &Partition) -> u32 {
+    let bits = [
+        (it.default, 0),
+        (it.hidden, 1),
+        (it.disable_root_jobs, 2),
+        (it.root_only, 3),
+        (it.requires_reservation, 4),
+        (it.least_loaded, 5),
+        (it.exclusive_user, 6),
+        (it.power_down_on_idle, 7),
+        (it.exclusive_topo, 16),
+    ];
+    bits.into_iter().map(|(is_set, bit)| u32::from(is_set) << bit).sum()
 }
 
 /// The fields of `job_desc` that come from the accounts.
@@ -140,12 +180,15 @@ fn reservation(ReservationInfo { row, nodes, node_count, .. }: ReservationInfo) 
         let signed = names.into_iter().map(|name| if excludes { format!("-{name}") } else { name.clone() });
         ScriptValue::text(&Vec::from_iter(signed).join(","))
     };
+    let flags: u64 = RESERVATION_BITS.iter().map(|(flag, bit)| u64::from(has_flag(&row, *flag)) << bit).sum();
     ScriptValue::record([
         ("accounts", list(row.accounts.iter().collect(), row.excludes_accounts)),
         ("comment", ScriptValue::text(&row.comment)),
         ("duration", (row.length_ms / 60_000).into()),
         ("end_time", (row.end_ms / 1_000).into()),
         ("features", ScriptValue::text(&row.features)),
+        ("flags", flags.into()),
+        ("full_nodes", ScriptValue::Flag(row.nodes.iter().all(|part| part.cores == 0))),
         ("licenses", ScriptValue::text(&row.licenses)),
         ("node_cnt", node_count.into()),
         ("node_list", ScriptValue::text(&nodes)),

@@ -54,12 +54,17 @@ pub fn clusters(
     lines
 }
 
-pub fn tres(config: &Config, conditions: &Conditions) -> Vec<AccountingLine> {
+/// The resources of the site, each with its id.
+pub(crate) fn tres_ids(config: &Config) -> impl Iterator<Item = (&TresName, i64)> {
     let built_in = TresName::built_in().count();
-    let tres = config.accounting_tres.iter().zip(0..).map(|(tres, at)| {
+    config.accounting_tres.iter().zip(0..).map(move |(tres, at)| {
         let id = if (at as usize) < built_in { at + 1 } else { FIRST_ADDED + at - built_in as i64 };
-        (tres.to_string(), id)
-    });
+        (tres, id)
+    })
+}
+
+pub fn tres(config: &Config, conditions: &Conditions) -> Vec<AccountingLine> {
+    let tres = tres_ids(config).map(|(tres, id)| (tres.to_string(), id));
     let is_meant = |(tres, id): &(String, i64)| {
         let (kind, name) = tres.split_once('/').unwrap_or((tres, ""));
         conditions.takes(Key::Types, kind)

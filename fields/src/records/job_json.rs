@@ -1,10 +1,10 @@
 //! The keys in the JSON of a job that no text has.
 
-use muster_dialect::cpu_frequency::{CpuFrequency, Frequency};
 use muster_dialect::mail;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{GresBinding, Sharing};
 
+use super::frequency_codes::FrequencyPart;
 use super::job::Job;
 use super::job_fields::{Take, mail_user};
 use super::job_files::Stream;
@@ -31,9 +31,9 @@ pub(crate) const FIELDS: &[Field<Job>] = &[
     key("array_task_string", Text, pending_tasks),
     empty("batch_features", Text),
     key("billable_tres", Optional, |j| if j.is_placed() { number(j.info.billing) } else { Value::Absent }),
-    empty("cpu_frequency_governor", Optional),
-    key("cpu_frequency_maximum", Optional, |j| kilohertz(j, |it| it.max)),
-    key("cpu_frequency_minimum", Optional, |j| kilohertz(j, |it| it.min)),
+    key("cpu_frequency_governor", Optional, |j| frequency(j, FrequencyPart::Governor)),
+    key("cpu_frequency_maximum", Optional, |j| frequency(j, FrequencyPart::Max)),
+    key("cpu_frequency_minimum", Optional, |j| frequency(j, FrequencyPart::Min)),
     key("failed_node", Text, failed_node),
     key("flags", Words, |j| flags(j, false)).until(44),
     key("flags", Words, |j| flags(j, true)).since(45),
@@ -114,18 +114,16 @@ fn flags(job: &Job, has_implicit_max: bool) -> Value<'_> {
 
 fn shared(job: &Job) -> Value<'_> {
     text(match job.spec.request.sharing() {
-        Sharing::Partition | Sharing::Topo => "",
+        Sharing::Partition => "",
+        Sharing::Topo => "topo",
         Sharing::Shared => "oversubscribe",
         Sharing::Exclusive => "none",
         Sharing::User => "user",
     })
 }
 
-fn kilohertz(job: &Job, end: fn(CpuFrequency) -> Option<Frequency>) -> Value<'_> {
-    match job.spec.exec.task_options.as_ref().and_then(|it| end(CpuFrequency::parse(&it.cpu_frequency).ok()?)) {
-        Some(Frequency::Khz(kilohertz)) => number(kilohertz),
-        _ => Value::Absent,
-    }
+fn frequency(job: &Job, part: FrequencyPart) -> Value<'_> {
+    part.code_in(&job.spec).map_or(Value::Absent, number)
 }
 
 fn resources<'a>(job: &'a Job, select_type: &'a str) -> Value<'a> {

@@ -5,6 +5,7 @@ mod accounting_fields;
 mod cycles;
 mod energy;
 mod filter;
+pub(crate) mod frequency_codes;
 mod history;
 mod history_fields;
 mod history_filter;

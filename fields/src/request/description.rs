@@ -8,7 +8,7 @@ use muster_proto::durable::{JobField, JobSpec, Sharing, UpdateJob};
 use super::array::array_spec;
 use super::counts::{complete, count_required_nodes};
 use super::field::{Input, RequestField};
-use super::further_members;
+use super::further_members::{self, require_cpus};
 use super::json_form::{JsonForm, OptionValue};
 use super::member::{Member, Warnings};
 use super::option_error::OptionError;
@@ -17,12 +17,19 @@ use super::table::{by_json_key, by_option};
 use crate::note::Problem;
 
 /// Members that Slurm has and Muster does not. A job that needs one is refused.
-const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_features cluster_constraint clusters \
-    container_id container_type crontab end_time hetjob_group immediate job_id maximum_cpus minimum_boards_per_node minimum_cpus \
-    minimum_sockets_per_board reserve_ports site_factor step_id tasks_per_board x11 x11_magic_cookie x11_target_host x11_target_port";
+const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_features cluster_constraint \
+    container_id container_type crontab end_time hetjob_group immediate job_id \
+    reserve_ports site_factor step_id tasks_per_board x11 x11_magic_cookie x11_target_host x11_target_port";
 /// Members that only tune, and have no effect.
 const WITHOUT_EFFECT: &str = "cpu_binding cpu_binding_flags memory_binding memory_binding_type memory_update_delay \
-    memory_update_margin profile thread_specification tres_freq wait_all_nodes";
+    memory_update_margin profile thread_specification wait_all_nodes";
+/// Muster takes each node for one board, and every board has a socket. So these members ask for nothing if they are 1.
+const MET_BY_ONE: [&str; 2] = ["minimum_boards_per_node", "minimum_sockets_per_board"];
+/// Words of `flags` that describe a job and ask for nothing. Clients copy them from a job that they have read.
+const DESCRIPTIVE_FLAGS: &str = "ACCRUE_COUNT_CLEARED BACKFILL_ATTEMPTED DEPENDENT EXACT_CPU_COUNT_REQUESTED \
+    EXACT_MEMORY_REQUESTED EXACT_TASK_COUNT_REQUESTED HAS_STATE_DIRECTORY HETEROGENEOUS_JOB JOB_IMPLICIT_MAX_NODES \
+    JOB_WAS_RUNNING PARTITION_ASSIGNED SCHEDULING_ATTEMPTED SEND_JOB_ENVIRONMENT STEPMGR_ENABLED USING_DEFAULT_ACCOUNT \
+    USING_DEFAULT_PARTITION USING_DEFAULT_QOS USING_DEFAULT_WCKEY";
 /// The words of `flags` and `shared`, each with its option and the value of that.
 const FLAGS: &[(&str, &str, Option<&str>)] = &[
     ("CONSOLIDATE_SEGMENTS", "consolidate-segments", None),
@@ -32,6 +39,8 @@ const FLAGS: &[(&str, &str, Option<&str>)] = &[
     ("SPREAD_JOB", "spread-job", None),
     ("SPREAD_SEGMENTS", "spread-segments", None),
     ("EXTERNAL_JOB", "external", None),
+    ("EXPEDITED_REQUEUE", "requeue", Some("expedite")),
+    ("mcs", "exclusive", Some("mcs")),
     ("none", "exclusive", None),
     ("oversubscribe", "oversubscribe", None),
     ("topo", "exclusive", Some("topo")),
@@ -59,6 +68,8 @@ struct Reader<'a> {
     warnings: &'a mut Warnings,
     /// `minimum_nodes`, `maximum_nodes`
     nodes: [Option<u32>; 2],
+    /// `minimum_cpus`
+    cpus: Option<u32>,
     /// `kill_warning_flags`, `kill_warning_signal`, `kill_warning_delay`
     signal: (bool, String, Option<u32>),
 }
@@ -72,8 +83,15 @@ impl DescribedJob {
         now_ms: u64,
         warnings: &mut Warnings,
     ) -> Result<Self, Problem> {
-        let mut reader =
-            Reader { job: Self::default(), config, now_ms, warnings, nodes: [None; 2], signal: Default::default() };
+        let mut reader = Reader {
+            job: Self::default(),
+            config,
+            now_ms,
+            warnings,
+            nodes: [None; 2],
+            cpus: None,
+            signal: Default::default(),
+        };
         let chdir = std::mem::take(&mut base.exec.work_dir);
         reader.job.spec = base;
         reader.job.spec.exec.umask = UMASK;
@@ -170,6 +188,24 @@ impl Reader<'_> {
             "kill_on_node_fail" => job.spec.no_kill = !member.flag(warnings)?,
             "minimum_nodes" => self.nodes[0] = member.count(warnings)?.filter(|count| *count != 0),
             "maximum_nodes" => self.nodes[1] = member.count(warnings)?.filter(|count| *count != 0),
+            "minimum_cpus" => self.cpus = member.count(warnings)?,
+            "maximum_cpus" => {
+                member.count(warnings)?;
+                warnings.add("This field has no effect: the tasks decide the number of CPUs".to_owned(), &member.path);
+            }
+            "clusters" => {
+                let own = &self.config.cluster_name;
+                if !member.text(warnings)?.split(',').any(|name| name.eq_ignore_ascii_case(own)) {
+                    return Err(
+                        member.problem(errno::ESLURM_NOT_SUPPORTED, format!("This is the API of cluster {own}"))
+                    );
+                }
+            }
+            key if MET_BY_ONE.contains(&key) => {
+                if member.count(warnings)? > Some(1) {
+                    return Err(member.unsupported());
+                }
+            }
             "kill_warning_flags" => self.signal.0 = member.texts(warnings)?.iter().any(|word| word == "BATCH_JOB"),
             "kill_warning_signal" => self.signal.1 = member.text(warnings)?,
             "kill_warning_delay" => self.signal.2 = member.count(warnings)?,
@@ -185,7 +221,8 @@ impl Reader<'_> {
             key => match by_json_key(key) {
                 Some(row) => self.read_row(member, row)?,
                 None if UNSUPPORTED.split_whitespace().any(|known| known == key) => {
-                    return if member.is_empty() { Ok(()) } else { Err(member.unsupported()) };
+                    // Generated clients send 0 for a number that is not set.
+                    return if member.is_empty() || member.value == 0 { Ok(()) } else { Err(member.unsupported()) };
                 }
                 None => member.ignore(warnings),
             },
@@ -204,6 +241,9 @@ impl Reader<'_> {
     fn set_flag(&mut self, member: &Member<'_>, word: &str) -> Result<(), Problem> {
         if word.eq_ignore_ascii_case("KILL_INVALID_DEPENDENCY") {
             self.job.spec.kill_on_invalid_dependency = true;
+            return Ok(());
+        }
+        if DESCRIPTIVE_FLAGS.split_whitespace().any(|known| known.eq_ignore_ascii_case(word)) {
             return Ok(());
         }
         let found = FLAGS.iter().find(|(known, ..)| known.eq_ignore_ascii_case(word));
@@ -233,6 +273,9 @@ impl Reader<'_> {
             complete(request, &self.config.gres_types).and_then(|first| Ok([first, count_required_nodes(request)?]));
         for note in notes.map_err(|why| refused(description, why))?.into_iter().flatten() {
             self.warnings.add(note, &description.path);
+        }
+        if let Some(cpus) = self.cpus {
+            require_cpus(&mut self.job.spec.request, cpus);
         }
         Ok(self.job)
     }
@@ -326,6 +369,19 @@ mod tests {
         ];
         for (key, value, code) in cases {
             assert_eq!(read(&json!({ key: value })).err(), Some((code, format!("#/{key}/"))));
+        }
+    }
+
+    #[test]
+    fn members_that_ask_for_nothing_leave_the_job_as_it_is() {
+        let description = json!({
+            "clusters": "other,c", "flags": ["EXACT_TASK_COUNT_REQUESTED", "USING_DEFAULT_QOS"], "minimum_cpus": 1,
+            "minimum_boards_per_node": 1, "x11_target_port": 0,
+        });
+        let (described, warnings) = read(&description).unwrap();
+        assert_eq!((described.spec, warnings), (read(&json!({})).unwrap().0.spec, Vec::new()));
+        for (key, value) in [("clusters", json!("other")), ("minimum_boards_per_node", json!(2))] {
+            assert_eq!(read(&json!({ key: value })).err(), Some((2036, format!("#/{key}/"))));
         }
     }
 

@@ -2,7 +2,7 @@
 
 use jiff::tz::TimeZone;
 use muster_dialect::tres::{GpuBind, GresRequest};
-use muster_proto::durable::{JobSpec, RLimit};
+use muster_proto::durable::{JobSpec, RLimit, Request};
 
 use super::field::Input;
 use super::member::{Amount, Member, Warnings};
@@ -38,6 +38,10 @@ pub(super) fn read(job: &mut JobSpec, member: &Member<'_>, warnings: &mut Warnin
             job.tuning.get_or_insert_default().gpu_bind =
                 of_gpus.ok_or_else(|| member.unconvertible("gres/gpu:TYPE"))?.to_owned();
         }
+        "tres_freq" => {
+            let text = member.text(warnings)?;
+            set(job, member, "gpu-freq", text.strip_prefix("gpu:").ok_or_else(|| member.unconvertible("gpu:VALUE"))?)?;
+        }
         "spank_environment" => {
             let plain = |pair: &String| pair.strip_prefix("SPANK_").unwrap_or(pair).to_owned();
             job.exec.task_options.get_or_insert_default().spank_variables =
@@ -47,6 +51,20 @@ pub(super) fn read(job: &mut JobSpec, member: &Member<'_>, warnings: &mut Warnin
         _ => return Ok(false),
     }
     Ok(true)
+}
+
+/// The CPUs that the tasks of a job need.
+pub(crate) fn cpus_of_tasks(request: &Request) -> u32 {
+    let by_nodes = request.min_nodes.max(1).saturating_mul(request.ntasks_per_node.max(1));
+    let tasks = if request.ntasks == 0 { by_nodes } else { request.ntasks };
+    tasks.saturating_mul(request.cpus_per_task.max(1))
+}
+
+/// A job has no least number of CPUs. If its tasks need fewer than `wanted`, each of its nodes has to give more.
+pub(crate) fn require_cpus(request: &mut Request, wanted: u32) {
+    if wanted > cpus_of_tasks(request) {
+        request.min_cpus_per_node = request.min_cpus_per_node.max(wanted.div_ceil(request.min_nodes.max(1)));
+    }
 }
 
 fn set(job: &mut JobSpec, member: &Member<'_>, name: &'static str, value: &str) -> Result<(), Problem> {
@@ -95,7 +113,7 @@ mod tests {
         (
             "a member that is read by hand",
             "array chdir container cpus-per-gpu delay-boot gid mail-type mem-per-gpu no-kill no-requeue \
-          propagate requeue signal switches tres-bind uid wrap export export-file",
+          propagate requeue signal switches gpu-freq tres-bind uid wrap export export-file",
         ),
         (
             "a word of `flags` or `shared`",
@@ -107,7 +125,7 @@ mod tests {
             "bbf extra-node-info gpu-bind gpus gpus-per-node gpus-per-socket gpus-per-task hint nodefile \
           ntasks-per-gpu tasks-per-node",
         ),
-        ("without effect on a batch job", "gpu-freq mem-bind mem-update profile stepmgr thread-spec wait-all-nodes"),
+        ("without effect on a batch job", "mem-bind mem-update profile stepmgr thread-spec wait-all-nodes"),
         (
             "about the command, not the job",
             "get-user-env help ignore-pbs parsable quiet test-only usage verbose version wait",

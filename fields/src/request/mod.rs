@@ -39,6 +39,7 @@ pub use components::exclude_across;
 pub use counts::{complete, count_required_nodes, count_tasks_by_shape, too_few_tasks};
 pub use description::{DescribedJob, described_change};
 pub use field::{Input, RequestField, is_switched_on};
+pub(crate) use further_members::{cpus_of_tasks, require_cpus};
 pub use gpu_counts::gpus as gpu_count;
 pub use gres::tres_per_task;
 pub use hint::{BEFORE_HINT, threads_of_hint};

@@ -203,7 +203,10 @@ mod tests {
             let value = match (&row.set, row.name) {
                 (Setter::ReadOnly, _) => continue,
                 (_, "hang_timeout") => Integer(60),
+                (_, "cpu_freq_gov") => Integer(0x8400_0000),
                 (Setter::Number(_), _) => Integer(1),
+                (_, "tres_bind") => "gres/gpu:closest".into(),
+                (_, "tres_freq") => "gpu:high".into(),
                 (_, "dependency") => "afterok:3".into(),
                 (_, "array_inx") => "1-9:2%3".into(),
                 (_, "acctg_freq") => "task=5".into(),
@@ -221,6 +224,28 @@ mod tests {
         job.write("pn_min_memory", &Integer(300)).unwrap();
         job.write("pn_min_memory", &Float(NO_VAL64)).unwrap();
         assert_eq!(job.spec, new_job().spec);
+    }
+
+    #[test]
+    fn memory_for_each_cpu_is_rounded_as_in_slurm() {
+        for (mib, expected) in [(300.0, (Some(0), None)), (4_000.0, (None, Some(4_096)))] {
+            let mut job = new_job();
+            job.write("pn_min_memory", &Float(MEM_PER_CPU + mib)).unwrap();
+            assert_eq!((job.spec.request.mem_per_node_mib, job.spec.request.mem_per_cpu_mib), expected);
+        }
+    }
+
+    #[test]
+    fn the_numbers_of_a_frequency_can_be_written_in_any_order() {
+        let mut writes = [("cpu_freq_min", 1_000), ("cpu_freq_max", 2_000), ("cpu_freq_gov", 0x8400_0000)];
+        for turn in 0..6 {
+            let mut job = new_job();
+            for (name, code) in writes {
+                job.write(name, &Integer(code)).unwrap();
+            }
+            assert_eq!(job.spec.exec.task_options.unwrap().cpu_frequency, "1000-2000:OnDemand", "{writes:?}");
+            writes.swap(turn % 2, turn % 2 + 1);
+        }
     }
 
     #[test]
@@ -243,7 +268,8 @@ mod tests {
             ("num_tasks", Integer(-1)),
             ("time_limit", "soon".into()),
             ("min_nodes", Float(f64::NAN)),
-            ("pn_min_memory", Float(MEM_PER_CPU + 300.0)),
+            ("cpu_freq_gov", Integer(7)),
+            ("tres_bind", "closest".into()),
         ] {
             assert_eq!(job.write(name, &value), Err(WriteError::Invalid), "{name}");
         }

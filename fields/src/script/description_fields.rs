@@ -1,13 +1,14 @@
 //! The fields of `job_desc`. Values with a syntax are written by the row of their option.
 
 use jiff::tz::TimeZone;
-use muster_dialect::tres::GresRequest;
+use muster_dialect::tres::{GpuBind, GresRequest};
 use muster_proto::durable::{GresBinding, JobField, JobKind, JobSpec, Sharing, TaskRange};
 
 use super::job_record::memory;
 use super::value::ScriptValue::{self, Flag, Float, Integer, Nil};
 use super::value::{INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL64};
-use crate::request::{Input, SBATCH, array_spec, by_option, gpu_count, tres_per_task};
+use crate::records::frequency_codes::FrequencyPart;
+use crate::request::{Input, SBATCH, array_spec, by_option, cpus_of_tasks, gpu_count, require_cpus, tres_per_task};
 
 /// The bits of `bitflags`. Only the first seven act.
 pub const BIT_FLAGS: [(&str, u8); 13] = [
@@ -128,6 +129,8 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     text!("cpus_per_tres", Unspecified, |j| labelled("gres/gpu:", count(j.request.options().cpus_per_gpu).as_text()),
         |j, it| put(&mut j.request.options_mut().cpus_per_gpu, per_gpu(it)?)),
     text!("mem_per_tres", Unspecified, |j| labelled("gres/gpu:", count(j.request.mem_per_gres_mib).as_text()), set_memory_per_gpu),
+    text!("tres_bind", Unspecified, gpu_binding, set_gpu_binding),
+    text!("tres_freq", Unspecified, |j| labelled("gpu:", j.tuning.as_ref().map(|it| &it.gpu_frequency).filter(|it| !it.is_empty())), set_gpu_frequency),
 
     number!("min_nodes", NO_VAL, MinNodes, request.min_nodes),
     number!("max_nodes", NO_VAL, MaxNodes, request.max_nodes),
@@ -142,7 +145,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     number!("mail_type", NO_VAL16, MailTypes, |j| j.notify.mail_types.into(), |j, n| put(&mut j.notify.mail_types, n.unwrap_or(0))),
     number!("num_tasks", NO_VAL, Tasks, |j| count(j.request.ntasks), set_tasks),
     number!("cpus_per_task", NO_VAL16, CpusPerTask, |j| count(j.request.cpus_per_task), set_cpus_per_task),
-    number!("min_cpus", NO_VAL, Cpus, |j| cpus(j).into(), set_cpus),
+    number!("min_cpus", NO_VAL, Cpus, |j| cpus_of_tasks(&j.request).into(), set_cpus),
     number!("pn_min_cpus", NO_VAL16, MinCpusPerNode, |j| count(j.request.min_cpus_per_node.max(j.request.cpus_per_task)),
         |j, n| put(&mut j.request.min_cpus_per_node, n.unwrap_or(0))),
     number!("ntasks_per_gpu", NO_VAL16, Unspecified, |j| count(j.request.options().ntasks_per_gpu), set_tasks_per_gpu),
@@ -163,6 +166,9 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     number!("hang_timeout", 0, Unspecified, |j| count(j.hang_timeout_s), |j, n| by_row(j, "hang-timeout", &format!("0:{}", n.unwrap_or(0)))),
     number!("max_restarts", NO_VAL, Unspecified, |j| j.max_restarts.into(),
         |j, n| n.map_or(put(&mut j.max_restarts, None), |n| by_row(j, "max-restarts", &n.to_string()))),
+    number!("cpu_freq_min", NO_VAL, Unspecified, |j| FrequencyPart::Min.code_in(j).into(), |j, n| FrequencyPart::Min.set(j, n)),
+    number!("cpu_freq_max", NO_VAL, Unspecified, |j| FrequencyPart::Max.code_in(j).into(), |j, n| FrequencyPart::Max.set(j, n)),
+    number!("cpu_freq_gov", NO_VAL, Unspecified, |j| FrequencyPart::Governor.code_in(j).into(), |j, n| FrequencyPart::Governor.set(j, n)),
     number!("bitflags", 0, Unspecified, bit_flags, set_bit_flags),
 
     number!("time_limit", NO_VAL, TimeLimit, |j| j.timing.time_limit_s.map_or(Nil, ScriptValue::minutes), |j, n| put(&mut j.timing.time_limit_s, n.map(limit_s))),
@@ -188,12 +194,9 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     read_only!("network", Nil, |j| ScriptValue::text(&j.network)),
     read_only!("ntasks_per_core", Integer(NO_VAL16), |j| count(j.request.ntasks_per_core)),
     read_only!("req_context", Nil, |j| j.exec.task_options.as_ref().map_or(Nil, |it| ScriptValue::text(&it.requested_context))),
-    read_only!("tres_bind", Nil, gpu_binding),
-    read_only!("tres_freq", Nil, |j| labelled("gpu:", j.tuning.as_ref().map(|it| &it.gpu_frequency).filter(|it| !it.is_empty()))),
     read_only!("batch_features", Nil), read_only!("clusters", Nil), read_only!("thread_spec", Nil),
     read_only!("boards_per_node", Integer(0)), read_only!("end_time", Integer(0)), read_only!("ntasks_per_board", Integer(0)),
     read_only!("sockets_per_board", Integer(0)), read_only!("max_cpus", Integer(NO_VAL)),
-    read_only!("cpu_freq_gov", Integer(NO_VAL)), read_only!("cpu_freq_max", Integer(NO_VAL)), read_only!("cpu_freq_min", Integer(NO_VAL)),
 ];
 
 fn put<T>(place: &mut T, value: impl TryInto<T>) -> Option<()> {
@@ -205,6 +208,19 @@ fn gpu_binding(job: &JobSpec) -> ScriptValue {
     let given = job.tuning.as_ref().map(|it| it.gpu_bind.clone()).filter(|it| !it.is_empty());
     let per_task = Some(gpu_count(&job.request.tres_per_task)).filter(|gpus| *gpus != 0);
     labelled("gres/gpu:", given.or(per_task.map(|gpus| format!("per_task:{gpus}"))))
+}
+
+fn set_gpu_binding(job: &mut JobSpec, text: &str) -> Option<()> {
+    let binding =
+        if text.is_empty() { "" } else { text.strip_prefix("gres/gpu:").filter(|it| GpuBind::parse(it).is_ok())? };
+    put(&mut job.tuning.get_or_insert_default().gpu_bind, binding)
+}
+
+fn set_gpu_frequency(job: &mut JobSpec, text: &str) -> Option<()> {
+    if text.is_empty() {
+        return put(&mut job.tuning.get_or_insert_default().gpu_frequency, "");
+    }
+    by_row(job, "gpu-freq", text.strip_prefix("gpu:")?)
 }
 
 /// Options of sbatch, each as `--name` or `--name=value`.
@@ -316,17 +332,9 @@ fn set_tasks_per_gpu(job: &mut JobSpec, tasks: Option<u64>) -> Option<()> {
     put(&mut job.request.options_mut().ntasks_per_gpu, tasks.unwrap_or(0))
 }
 
-fn cpus(job: &JobSpec) -> u32 {
-    let request = &job.request;
-    let by_nodes = request.min_nodes.max(1).saturating_mul(request.ntasks_per_node.max(1));
-    let tasks = if request.ntasks == 0 { by_nodes } else { request.ntasks };
-    tasks.saturating_mul(request.cpus_per_task.max(1))
-}
-
-/// A job has no such number. If its tasks need fewer CPUs, each of its nodes has to give more.
 fn set_cpus(job: &mut JobSpec, wanted: Option<u64>) -> Option<()> {
-    let Some(wanted) = wanted.filter(|wanted| *wanted > cpus(job).into()) else { return Some(()) };
-    put(&mut job.request.min_cpus_per_node, wanted.div_ceil(job.request.min_nodes.max(1).into()))
+    require_cpus(&mut job.request, wanted.unwrap_or(0).try_into().ok()?);
+    Some(())
 }
 
 fn set_switches(job: &mut JobSpec, switches: Option<u64>) -> Option<()> {
@@ -396,10 +404,10 @@ fn set_memory_per_gpu(job: &mut JobSpec, text: &str) -> Option<()> {
     Some(per_gpu(text)?).filter(|mib| *mib != 0).map_or(Some(()), |mib| set_memory(job, "mem-per-gpu", Some(mib)))
 }
 
-/// A float this large has steps of 2,048. So 0 for each CPU is a rounded value, and must not become all memory of a node.
+/// A float this large has steps of 2,048. So Lua rounds `MEM_PER_CPU + 300` to 0, and the job gets all memory, as in Slurm.
 fn set_any_memory(job: &mut JobSpec, value: Option<u64>) -> Option<()> {
     match value.and_then(|value| value.checked_sub(MEM_PER_CPU as u64)) {
-        Some(0) => None,
+        Some(0) => set_memory(job, "mem", Some(0)),
         Some(mib) => set_memory(job, "mem-per-cpu", Some(mib)),
         None => set_memory(job, "mem", value),
     }

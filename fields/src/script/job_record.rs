@@ -2,11 +2,14 @@
 
 use std::sync::LazyLock;
 
+use muster_dialect::conf::Config;
+use muster_dialect::tres::TresList;
 use muster_proto::durable::Request;
 
 use super::description_fields::{arguments, list, path, spank_variables};
 use super::value::ScriptValue::{self, Float, Integer};
 use super::value::{MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL64};
+use crate::accounts::site::tres_ids;
 use crate::field::{Field, Record, by_name};
 use crate::records::{JOBS, Job};
 
@@ -76,14 +79,37 @@ const OTHERS: &[(&str, Take)] = &[
     ("wait4switch_start", |_| Integer(0)),
 ];
 
+/// Fields such as `1=2,2=100`, each with the field that has the same amounts by their names.
+const TRES_BY_IDS: [(&str, &str); 2] = [("tres_req_str", "tres_fmt_req_str"), ("tres_alloc_str", "tres_fmt_alloc_str")];
+
 /// It has `script` only if the job has its `stored_script`.
 pub fn job_record(job: &Job) -> ScriptValue {
-    let names = COLUMNS.iter().map(|(name, ..)| *name).chain(OTHERS.iter().map(|(name, _)| *name));
-    ScriptValue::record(names.map(|name| (name, job_field(job, name).unwrap_or_default())))
+    ScriptValue::record(names().map(|name| (name, job_field(job, name).unwrap_or_default())))
+}
+
+/// The record of a submit filter, which also has the resources by their ids in the site's `config`.
+pub fn filter_record(job: &Job, config: &Config) -> ScriptValue {
+    let names = names().chain(TRES_BY_IDS.map(|(name, _)| name));
+    ScriptValue::record(names.map(|name| (name, filter_field(job, name, config).unwrap_or_default())))
 }
 
 /// `None`: there is no such field.
-pub fn job_field(job: &Job, name: &str) -> Option<ScriptValue> {
+pub fn filter_field(job: &Job, name: &str, config: &Config) -> Option<ScriptValue> {
+    let Some((_, by_names)) = TRES_BY_IDS.iter().find(|(known, _)| *known == name) else {
+        return job_field(job, name);
+    };
+    let text = job_field(job, by_names)?.as_text().unwrap_or_default();
+    let amounts = TresList::parse(&text).unwrap_or_default().0;
+    let items = tres_ids(config).filter_map(|(tres, id)| Some(format!("{id}={}", amounts.get(tres)?)));
+    Some(ScriptValue::text(&Vec::from_iter(items).join(",")))
+}
+
+fn names() -> impl Iterator<Item = &'static str> {
+    COLUMNS.iter().map(|(name, ..)| *name).chain(OTHERS.iter().map(|(name, _)| *name))
+}
+
+/// `None`: there is no such field.
+fn job_field(job: &Job, name: &str) -> Option<ScriptValue> {
     let Some((_, column, absent)) = COLUMNS.iter().find(|(known, ..)| *known == name) else {
         return OTHERS.iter().find(|(known, _)| *known == name).map(|(_, take)| take(job));
     };

@@ -7,5 +7,5 @@ mod value;
 
 pub use description::{FieldChange, JobDescription, WriteError};
 pub use description_fields::BIT_FLAGS;
-pub use job_record::{job_field, job_record};
+pub use job_record::{filter_field, filter_record, job_record};
 pub use value::{INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL64, ScriptValue};
