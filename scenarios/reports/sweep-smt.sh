@@ -4,4 +4,4 @@
 . "$(dirname "$0")/../lib/sweep.sh"
 start_site sweep-smt
 
-run_sweep sample-smt.jsonl threads
+run_sweep sweep-smt sample-smt.jsonl

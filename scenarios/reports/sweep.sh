@@ -6,5 +6,4 @@
 . "$(dirname "$0")/../lib/sweep.sh"
 start_site sweep AuthAltTypes=auth/jwt "AuthAltParameters=jwt_key=$KEY" SlurmctldParameters=muster_rest_port=6830
 
-read -ra subjects <<<"${SWEEP_SUBJECTS:-}"
-SWEEP_URL=$URL run_sweep sample.jsonl "${subjects[@]}"
+SWEEP_URL=$URL run_sweep sweep sample.jsonl

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A change touches the records that it names, and no others.
 
-As a subject of the sweep, an answer is the records that a case has changed. As a program, this checks all cases on Muster. With --all,
+As a family of the sweep, an answer is the records that a case has changed. As a program, this checks all cases on Muster. With --all,
 it reads the state after each case. Otherwise it takes a sample, and reads the state once for the cases that are to change nothing.
 """
 import re

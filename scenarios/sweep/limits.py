@@ -1,4 +1,5 @@
 """The limits of a QOS × what a job leaves out. An answer is the refusal, or the job's state, reason and time limit."""
+import re
 from itertools import product
 
 from site_commands import Answers, Chosen, await_output, empty_the_queue, must, output, run
@@ -26,5 +27,5 @@ def answers(is_chosen: Chosen) -> Answers:
 
 
 def outcome(job: str) -> list[str]:
-    state = await_output(f"squeue -h -t all -j {job} -o '%T %r'", lambda text: "COMPLETED" in text or "QOS" in text, seconds=10)
+    state = await_output(f"squeue -h -t all -j {job} -o '%T %r'", lambda text: bool(re.search("COMPLETED|QOS|Max", text)))
     return [state, "time " + output(f"squeue -h -t all -j {job} -o %l")]

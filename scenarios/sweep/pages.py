@@ -37,7 +37,9 @@ MASKS = [(r"\d{4}-\d\d-\d\dT[\d:]+", "TIME"), (r"\b1\d{9}\b", "TIME"), (r"\b7\d{
          (re.escape(os.getcwd()), "FOLDER"), (rf"\b({re.escape(socket.gethostname())}|localhost)\b", "HOST"), (r"26\.05\.\d+", "26.05")]
 # Measurements, and what describes the host or the program.
 VARYING = re.compile(r"(RunTime|SecsPreSuspend|AllocNode:Sid|CPULoad|FreeMem|OS|Time|SrunHost:Pid|meta/.*|.*cpu_load|.*free_mem/.*"
-                     r"|.*operating_system|.*/(elapsed|suspended|seconds|microseconds|pre_sus_time/number|steps/.*/(statistics|tres)/.*))$")
+                     r"|.*operating_system|.*/(elapsed|suspended|seconds|microseconds|(pre_sus_time|planned)/number|steps/.*/(statistics|tres)/.*))$")
+# The length of these lists depends on whether a sample has met the step.
+SAMPLED = re.compile(r"/steps/\d+/tres/(requested|consumed)/")
 
 
 def answers(is_chosen: Chosen) -> Answers:
@@ -50,7 +52,7 @@ def answers(is_chosen: Chosen) -> Answers:
     for name, place in pages.items():
         place = place.format_map(ids)
         fields = rest_fields(place, token) if place.startswith("/") else text_fields(place)
-        yield name, [masked(key, value) for key, value in fields]
+        yield name, [masked(key, value) for key, value in fields if not SAMPLED.search(key)]
     run("scontrol delete reservation=later; scontrol update nodename=n4 state=resume; scrontab -r")
     empty_the_queue()
 
@@ -106,6 +108,9 @@ def leaves(path: str, value: object) -> Iterator[tuple[str, str]]:
     elif isinstance(value, list) and any(isinstance(it, dict) for it in value):
         for at, item in enumerate(value):
             yield from leaves(f"{path}/{at}", item)
+    elif isinstance(value, list) and re.fullmatch(r"(/jobs/\d+)?/flags", path):
+        # Some flags of a job depend on the timing of the scheduler, so each is compared alone.
+        yield from ((f"{path}/{flag}", "true") for flag in value)
     else:
         yield path, json.dumps(value)
 

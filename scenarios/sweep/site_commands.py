@@ -1,4 +1,4 @@
-"""What all subjects share: how a case runs commands on the site, and what it returns."""
+"""What all families share: how a case runs commands on the site, and what it returns."""
 import subprocess
 import time
 from collections.abc import Callable, Iterator
@@ -45,6 +45,6 @@ def await_state(job: str, state: str) -> None:
     await_output(f"squeue -h -t all -j {job} -o %T", lambda text: state in text)
 
 
-def empty_the_queue() -> None:
-    run("scancel -u root")
+def empty_the_queue(user: str = "root") -> None:
+    run(f"scancel -u {user}")
     await_output("squeue -h -o %i", lambda text: not text)
