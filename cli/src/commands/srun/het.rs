@@ -215,7 +215,7 @@ impl HetRun<'_> {
         let is_late = step.parts().any(|part| part.spec.attaches_late);
         step.spec.attaches_late = is_late;
         for (_, part) in &mut step.further {
-            (part.spec.attaches_late, part.spec.pty) = (is_late, false);
+            (part.spec.attaches_late, part.spec.pty) = (is_late, step.spec.pty);
         }
         step::run_in(self.site, &self.reach, step, job, &first.client, signals, self.reporter).await
     }

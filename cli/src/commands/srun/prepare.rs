@@ -128,7 +128,7 @@ impl StepDraft {
         let launch = Launch::plan(draft, site, &mut spec)?;
         background::check(draft, &spec, is_inside)?;
         check_containment(&spec, site)?;
-        check_pty(&mut spec);
+        check_pty(&mut spec, draft)?;
         let mut sizes = Sizes::of(draft, inside)?;
         spec.ntasks = sizes.tasks;
         spec.min_nodes = sizes.min_nodes;
@@ -366,10 +366,13 @@ fn check_containment(spec: &StepSpec, site: &Site) -> Result<(), OptionError> {
     }
 }
 
-/// A terminal is passed through only where there is one.
-fn check_pty(spec: &mut StepSpec) {
+/// A terminal is passed through only where there is one. It takes the place of all three streams.
+fn check_pty(spec: &mut StepSpec, draft: &Draft) -> Result<(), OptionError> {
     if !spec.pty {
-        return;
+        return Ok(());
+    }
+    if ["error", "input", "output"].into_iter().any(|name| draft.is_given(name, Source::CommandLine)) {
+        return Err(OptionError::Refused("--error/--input/--output are incompatible with --pty".into()));
     }
     match terminal::size() {
         Some((rows, columns)) => (spec.pty_rows, spec.pty_columns) = (u32::from(rows), u32::from(columns)),
@@ -380,6 +383,7 @@ fn check_pty(spec: &mut StepSpec) {
             spec.pty = false;
         }
     }
+    Ok(())
 }
 
 /// The environment of the tasks. The node adds variables about the job, the step and the task.
@@ -411,6 +415,7 @@ fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside) -> 
     if spec.label {
         out.set("SLURM_LABELIO", "1");
     }
+    out.set("SLURM_PRIO_PROCESS", here.nice.to_string());
     out.set("SLURMD_DEBUG", if spec.narrated { "3" } else { "2" });
     out.set("SRUN_DEBUG", if draft.client.quiet { 2 } else { 3 + draft.client.verbose }.to_string());
     out
