@@ -17,7 +17,8 @@ is_refused() {
 start_node d1
 await 20 IDLE+DYNAMIC_NORM shown node d1 State
 must_api "$ROOT" POST new/node '{"node_conf": "NodeName=d2 CPUs=2 RealMemory=500 Features=spot State=FUTURE"}'
-expect FUTURE+DYNAMIC_NORM "$(shown node d2 State)"
+expect FUTURE+DYNAMIC_NORM "$(SCONTROL_FUTURE=1 shown node d2 State)"
+expect "Node d2 not found|NodeName=d2" "$(scontrol show node d2)|$(scontrol -F show node d2 | grep -o NodeName=d2)"
 expect "d1 d[1-2]" "$(members spot) $(sinfo -h --future -p spot -o %N)" "a node in the state FUTURE"
 start_node d2
 await 20 IDLE+DYNAMIC_NORM shown node d2 State

@@ -163,6 +163,7 @@ const LATER: &[(&str, &str)] = &[
     ("sbcast --timeout", "on the way to the nodes"),
     ("sbcast --treewidth", "on the way to the nodes"),
     ("scancel --cron", "with ScronParameters=explicit_scancel"),
+    ("scontrol --future", "with nodes in the state FUTURE"),
     ("scontrol --uid", "in the credential"),
     ("sinfo --future", "with nodes in the state FUTURE"),
     ("sinfo --iterate", "after the first listing"),

@@ -34,7 +34,7 @@ pub(super) fn run(control: &Control, notation: Notation, words: &[String]) -> u8
         ("listjobs" | "liststeps", _) => return pids::as_data(control, &verb, &words[1..], notation),
         ("show", "jobs" | "jobid") => block_on(query.jobs()),
         ("show", "steps" | "stepid") => block_on(query.steps()),
-        ("show", "nodes" | "nodename") => block_on(query.nodes()),
+        ("show", "nodes" | "nodename") => block_on(query.nodes(control)),
         ("show", "partitions" | "partitionname") => block_on(query.partitions(control)),
         ("show", "config" | "configuration") => {
             return super::show::config_as_data(control, &site, &query.reach, notation);
@@ -68,11 +68,12 @@ impl Query<'_> {
         Ok(self.print(|out| json::steps(out, &steps, list.now_ms)))
     }
 
-    async fn nodes(&self) -> Result<u8, Refusal> {
+    async fn nodes(&self, control: &Control) -> Result<u8, Refusal> {
         let names = self.id.map(|list| BTreeSet::from_iter(hostlist::parse(list).unwrap_or_default()));
         // Slurm names the cluster of a node only in a federation.
         let cluster = Arc::from("");
         let nodes = self.reach.client.nodes().await?.nodes.into_iter().map(|info| Node::new(info, &cluster));
+        let nodes = nodes.filter(|node| control.shows_node(node));
         let nodes = nodes.filter(|node| names.as_ref().is_none_or(|names| names.contains(&node.row.name)));
         Ok(self.print(|out| json::nodes(out, nodes.collect(), now_ms())))
     }

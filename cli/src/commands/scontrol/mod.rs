@@ -27,7 +27,8 @@ mod write_config;
 pub(crate) use verb::help;
 
 use muster_dialect::options::tables::SCONTROL;
-use muster_fields::records::is_hidden;
+use muster_dialect::state::NodeBase;
+use muster_fields::records::{Node, is_hidden};
 use muster_fields::text::Form;
 use nix::unistd::{Uid, User, setgid, setgroups, setuid};
 
@@ -46,6 +47,8 @@ struct Control {
     hide: bool,
     /// `--all`: hidden partitions are shown.
     all: bool,
+    /// `--future`: nodes in the state FUTURE are shown.
+    future: bool,
     reporter: Reporter,
     target: cluster::Target,
 }
@@ -68,7 +71,8 @@ pub(crate) fn run(words: &[String]) -> u8 {
         clusters = std::env::var("SLURM_CLUSTERS").ok();
     }
     let target = cluster::Target::new(clusters);
-    let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), reporter, target };
+    let future = parsed.has("future") || std::env::var_os("SCONTROL_FUTURE").is_some();
+    let control = Control { form, hide: parsed.has("hide"), all: parsed.has("all"), future, reporter, target };
     if let Some(Err(text)) = parsed.last("uid").flatten().map(act_as) {
         reporter.error(&text);
         return 1;
@@ -100,6 +104,10 @@ impl Control {
     /// Whether a partition is listed without being named. As in Slurm, root sees all unless it asks otherwise.
     fn shows(&self, partition: &PartitionInfo) -> bool {
         !is_hidden(partition) || (!self.hide && (self.all || rustix::process::getuid().is_root()))
+    }
+
+    fn shows_node(&self, node: &Node) -> bool {
+        self.future || node.state().base != NodeBase::Future
     }
 
     /// Prints to standard output; the exit code.

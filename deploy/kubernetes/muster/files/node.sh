@@ -4,7 +4,7 @@
 set -eu
 NODE=$HOSTNAME TOKEN=/etc/slurm/token REASON="its pod ends"
 
-is_absent() { scontrol show node "$NODE" 2>&1 | grep -q "not found"; }
+is_absent() { scontrol --future show node "$NODE" 2>&1 | grep -q "not found"; }
 
 create_node() {
   # Before its node exists, a host gets the configuration, but no certificate.

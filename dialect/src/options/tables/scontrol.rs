@@ -10,9 +10,7 @@ pub const SCONTROL: Table = Table {
         Opt::short('M', "clusters", Required).about("names", "send the request to these clusters"),
         Opt::short('d', "details", No).about("", "show more of each job"),
         Opt::long("federation", No).about("", "show the whole federation").met("there are no federations"),
-        Opt::short('F', "future", No)
-            .about("", "show nodes in state FUTURE too")
-            .refused("such nodes are always shown"),
+        Opt::short('F', "future", No).about("", "show nodes in state FUTURE too"),
         Opt::short('h', "help", No).about("", "show this text"),
         Opt::long("hide", No).about("", "leave out what is hidden from you"),
         Opt::long("json", Optional).about("version", "print JSON"),

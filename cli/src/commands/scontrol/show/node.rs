@@ -24,7 +24,7 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         Err(refusal) => return control.fail(&format!("slurm_load_node error: {}", refusal.text)),
     };
     let cluster = Arc::from(reach.cluster.as_str());
-    let nodes = nodes.into_iter().map(|info| Node::new(info, &cluster));
+    let nodes = nodes.into_iter().map(|info| Node::new(info, &cluster)).filter(|node| control.shows_node(node));
     if names.is_empty() {
         return control.print(&nodes.map(|node| show_node(node, &control.form)).collect::<String>());
     }
