@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 [[ $(/sbin/ldconfig -p) == *libhwloc.so.15* ]] || { echo "it needs libhwloc" && exit 77; }
 export HWLOC_SYNTHETIC="package:2 numa:2 l3:2 core:2 pu:1"
-start_site plain MaxNodeCount=8
+start_site plain MaxNodeCount=8 "NodeName=n5 NodeAddr=127.0.0.1 Port=7005 Parameters=l3cache_as_socket" "PartitionName=own Nodes=n5"
 line() { muster-noded -C "$@" | sed -n 's/.*Boards=1 \(.*\) ThreadsPerCore=1 RealMemory=[0-9]*/\1/p'; }
 sockets() { SLURMD_NODENAME=$1 scontrol show slurmd | sed -n 's/^Actual sockets *= //p'; }
 
@@ -15,6 +15,7 @@ both=numa_node_as_socket,l3cache_as_socket
 expect "SocketsPerBoard=8 CoresPerSocket=2 Parameters=$both" "$(line --parameters=$both)"
 expect "SocketsPerBoard=1 CoresPerSocket=4 Parameters=l3cache_as_socket" \
   "$(HWLOC_SYNTHETIC="package:2 core:2 pu:1" line --parameters=l3cache_as_socket)" "a host without such a cache"
+expect 8 "$(sockets n5)" "the sockets of a node with Parameters"
 
 # A daemon keeps its sockets until it restarts, because its jobs are bound by them.
 sed -i 's/^SlurmdParameters=.*/&,numa_node_as_socket/' "$SLURM_CONF"

@@ -48,6 +48,8 @@ pub struct NodeConf {
     pub mem_spec_limit_mib: u64,
     pub core_spec_count: u32,
     pub cpu_spec_list: Option<String>,
+    /// More words of `SlurmdParameters`. Only the node daemon reads them.
+    pub parameters: Vec<String>,
     pub features: Vec<String>,
     pub gres: Vec<NodeGres>,
     pub weight: u32,
@@ -247,6 +249,7 @@ fn template(first: &str, fields: &Fields, around: &Surroundings<'_>, findings: &
         mem_spec_limit_mib: fields.number("MemSpecLimit").unwrap_or(0),
         core_spec_count: fields.number_u32("CoreSpecCount").unwrap_or(0),
         cpu_spec_list: fields.text("CpuSpecList").map(str::to_string),
+        parameters: fields.list("Parameters").unwrap_or_default(),
         features,
         gres: node_gres::read_list(&gres, around.gres_types, fields.place("Gres"), findings),
         weight: fields.number_u32("Weight").unwrap_or(1),

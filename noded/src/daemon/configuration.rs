@@ -183,7 +183,7 @@ impl Configuration {
     }
 
     pub(super) fn socket_unit(&self, flags: &Flags) -> host::SocketUnit {
-        sockets::unit(Some(&self.config), flags)
+        sockets::unit(Some(&self.config), &self.node.parameters, flags)
     }
 
     /// Settings of the agent.

@@ -9,7 +9,7 @@ use super::flags::Flags;
 use super::sockets;
 
 pub(super) fn print(flags: &Flags) -> String {
-    host::count_as_sockets(sockets::unit(None, flags));
+    host::count_as_sockets(sockets::unit(None, &[], flags));
     let found = host::discover("/tmp");
     let name = flags.node_name.clone().unwrap_or_else(super::configuration::short_host_name);
     let parameters = flags.parameters.as_ref().map(|list| format!(" Parameters={list}")).unwrap_or_default();

@@ -5,9 +5,9 @@ use muster_noded::host::SocketUnit;
 
 use super::flags::Flags;
 
-/// From `SlurmdParameters`, and from the words that the command line adds to it. `-C` has no configuration.
-pub(super) fn unit(config: Option<&Config>, flags: &Flags) -> SocketUnit {
-    let lists = flags.parameters.iter().chain(flags.node_keys.get("Parameters"));
+/// From `SlurmdParameters`, and from the words that the node's line and the command line add. `-C` has no configuration.
+pub(super) fn unit(config: Option<&Config>, of_node: &[String], flags: &Flags) -> SocketUnit {
+    let lists = of_node.iter().chain(&flags.parameters).chain(flags.node_keys.get("Parameters"));
     let mut words: Vec<&str> = lists.flat_map(|list| list.split(',')).collect();
     if let Some(config) = config {
         words.extend(config.slurmd_parameters.keys().map(String::as_str));

@@ -27,7 +27,7 @@ pub(in crate::conf) const NODE: &[Key] = &[
     acted("Features", List, ""),
     acted("Gres", List, ""),
     acted("MemSpecLimit", Count(MIB), ""),
-    inert("Parameters", List, ""),
+    acted("Parameters", List, ""),
     acted("Port", Text, ""),
     acted("Procs", Count(U16), ""),
     acted("RealMemory", Count(MIB), ""),
