@@ -20,6 +20,11 @@ await_state "$JOB" RUNNING
 in_job() { srun --jobid="$JOB" -n1 "$@"; }
 expect MEM_PER_NODE=800 "$(named "$MEMORY" in_job --mem=50)" "a step from outside"
 
+# A step has the name of --job-name, else the inherited one, else that of its program.
+expect "JOB_NAME=env JOB_NAME=step" "$(named JOB_NAME in_job) $(named JOB_NAME in_job -J step)" "from outside"
+expect "JOB_LICENSES=matlab JOB_NAME=outer" "$(named 'JOB_LICENSES|JOB_NAME' salloc -J outer -L matlab srun)"
+expect JOB_NAME=own "$(SLURM_JOB_NAME=other named JOB_NAME srun -J own)"
+
 # The steps of an allocation have its options.
 OPTIONS=(--hint=nomultithread --oom-kill-step --acctg-freq=task=1 --network=x)
 expect "ACCTG_FREQ=task=1 HINT=nomultithread NETWORK=x OOM_KILL_STEP=1" \

@@ -37,7 +37,10 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     // Programs such as Snakemake remove SLURM_CONF with the other variables of Slurm before they call srun.
     set(&mut env, "MUSTER_CONF", &launch.slurm_conf);
     set(&mut env, MARKER, marker(&launch.mark, StepKey { attempt, step: launch.step }));
+    // As in Slurm, srun decides the name that its tasks see: that of `--job-name`, the inherited one, or the program's.
+    let name_of_srun = if is_batch { None } else { env.remove_entry("SLURM_JOB_NAME") };
     set_all(&mut env, job_variables::job(&job, &facts).for_tasks());
+    env.extend(name_of_srun);
     // The node's value is only for a job whose command has sent none.
     let nice_of_command = env.remove_entry(nice::VARIABLE);
     set_all(&mut env, node.variables());
@@ -52,6 +55,7 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
         add_batch(&mut env, launch, &job, &facts, task_ids);
     } else {
         set(&mut env, "SLURM_JOB_GROUP", &job.identity.group_name);
+        add(&mut env, "SLURM_JOB_LICENSES", &job.request.licenses);
         add_step(&mut env, order, task_ids);
     }
     super::het::add_variables(&mut env, order, task_ids);
