@@ -82,6 +82,7 @@ impl Call<'_> {
         let knows_first_task = request.knows_first_task && self.has(Feature::TopologyRanks);
         let mut step =
             CreateStep { sluid, spec: Some(spec), environment, program, knows_first_task, ..CreateStep::default() };
+        step.takes_any_nodes = request.takes_any_nodes && self.has(Feature::StepsTakeTurns);
         if self.has(Feature::StepsOfOwnRun) {
             step.caller_sluid = request.caller_sluid;
             step.caller_attempt = request.caller_attempt;

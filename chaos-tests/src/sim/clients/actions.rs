@@ -93,7 +93,7 @@ async fn make_step(client: &Client, sluid: u64, work: Work) -> Result<u32, Strin
         exec: Exec { args, ..Exec::default() },
         ..StepSpec::default()
     };
-    let made = MakeStep { sluid, spec: Some(spec), ..MakeStep::default() };
+    let made = MakeStep { sluid, spec: Some(spec), takes_any_nodes: true, ..MakeStep::default() };
     match until_told(client, request::Body::MakeStep(made)).await? {
         reply::Body::StepMade(made) => Ok(made.step_id),
         other => Err(format!("a step was answered by {other:?}")),

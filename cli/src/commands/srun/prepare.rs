@@ -94,6 +94,8 @@ pub(super) struct StepDraft {
     pub(super) environment: Variables,
     pub(super) streams: Streams,
     pub(super) launch: Launch,
+    /// `--relative` does not name its first node.
+    pub(super) takes_any_nodes: bool,
     /// The size is asked for; else it is that of the allocation.
     sized: bool,
     rule: Option<TaskRule>,
@@ -146,6 +148,7 @@ impl StepDraft {
         }
         Ok(Self {
             further: Vec::new(),
+            takes_any_nodes: !draft.client.relative_given,
             environment: launch.name(&spec, environment(draft, here, &spec, inside)),
             launch,
             spec,

@@ -180,6 +180,7 @@ async fn request_for(client: &Client, step: &mut StepDraft, of: JobRef) -> Resul
         array_task: None,
         components: Vec::new(),
         knows_first_task: true,
+        takes_any_nodes: step.takes_any_nodes,
         sluid: of.sluid,
         spec: Some(step.spec.clone()),
         environment: environment.into(),
