@@ -26,7 +26,6 @@ impl Draft {
     /// # Errors
     /// Options that do not go together, or that the configuration does not allow.
     pub(crate) fn into_job(mut self, here: &Here, site: &Site, command: Command) -> Result<JobSpec, OptionError> {
-        self.check_invalid_dependency(site)?;
         self.check_mcs(site)?;
         if (1..self.job.timing.begin_ms).contains(&self.job.timing.deadline_ms) {
             return Err(OptionError::Refused("Incompatible begin and deadline time specification".into()));
@@ -56,6 +55,8 @@ impl Draft {
         Ok(JobSpec {
             kind: command.kind.into(),
             kill_on_invalid_dependency: self.client.kill_on_invalid_dependency == Some(true),
+            // Elsewhere the option asks for the default, which must not need a feature level.
+            outlasts_invalid_dependency: self.client.kill_on_invalid_dependency == Some(false) && kills_invalid(site),
             array,
             command: command.script,
             alloc_host: here.host.clone(),
@@ -79,16 +80,12 @@ impl Draft {
         }
         Ok(())
     }
+}
 
-    /// A job cannot ask to stay in the queue if the site ends all jobs whose dependency can never be satisfied.
-    fn check_invalid_dependency(&self, site: &Site) -> Result<(), OptionError> {
-        let parameters = [&site.config.scheduler_parameters, &site.config.dependency_parameters];
-        let site_kills = parameters.iter().any(|parameters| parameters.contains_key("kill_invalid_depend"));
-        match self.client.kill_on_invalid_dependency {
-            Some(false) if site_kills => Err(OptionError::NotBuilt("kill-on-invalid-dep=no".into())),
-            _ => Ok(()),
-        }
-    }
+/// Whether the site ends all jobs whose dependency can never be satisfied.
+fn kills_invalid(site: &Site) -> bool {
+    let parameters = [&site.config.scheduler_parameters, &site.config.dependency_parameters];
+    parameters.iter().any(|parameters| parameters.contains_key("kill_invalid_depend"))
 }
 
 /// Resource limits that are sent if the user does not choose them.

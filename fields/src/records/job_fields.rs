@@ -347,6 +347,7 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
             (options.gres_binding() == GresBinding::Enforced, "GresEnforceBind=Yes"),
             (options.gres_binding() == GresBinding::Disabled, "GresEnforceBind=No"),
             (j.spec.kill_on_invalid_dependency, "KillOnInvalidDependent=Yes"),
+            (j.spec.outlasts_invalid_dependency, "KillOnInvalidDependent=No"),
             (options.spread_job, "SpreadJob=Yes"),
         ];
         made(flags.into_iter().filter_map(|(holds, flag)| holds.then_some(flag)).collect::<Vec<_>>().join(" "))

@@ -90,6 +90,7 @@ fn flags(job: &Job, has_implicit_max: bool) -> Value<'_> {
     let options = request.options();
     words([
         (job.spec.kill_on_invalid_dependency, "KILL_INVALID_DEPENDENCY"),
+        (job.spec.outlasts_invalid_dependency, "NO_KILL_INVALID_DEPENDENCY"),
         (options.gres_binding() == GresBinding::Enforced, "GRES_BINDING_ENFORCED"),
         (options.spread_job, "SPREAD_JOB"),
         (options.use_min_nodes, "PREFER_MINIMUM_NODE_COUNT"),
