@@ -4,6 +4,10 @@ use std::fmt;
 
 use thiserror::Error;
 
+/// The error of a batch step that did not get the environment of a login. Programs of different versions compare it,
+/// so it must not change.
+pub const LOGIN_FAILED: &str = "user env retrieval failed";
+
 /// A step's id within its job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StepId(pub u32);

@@ -45,10 +45,10 @@ echo 'exit 1' >.bash_profile
 submit alice --export=NONE --no-requeue
 await_state "$JOB" FAILED
 submit alice --export=NONE -N2 --wrap "touch $WORK/ran"
-await 15 'PENDING * requeued held' queued "$JOB" '%T %r'
+await 15 'PENDING user env retrieval failed requeued held' queued "$JOB" '%T %r'
 await 15 idle sinfo -ho %T -p debug
 [ ! -e ran ] || wrong "the script ran without its environment"
 rm .bash_profile
-must scontrol release "$JOB"
+must as alice scontrol release "$JOB"
 must scontrol update JobId="$JOB" StartTime=now
 await_state "$JOB" COMPLETED

@@ -48,6 +48,5 @@ pub use input::{FoundStep, Input, SupervisorState};
 pub use key::{AttemptKey, StepKey};
 pub use lease::NO_END;
 pub use machine::{Agent, AgentOptions};
-pub use progress::LOGIN_FAILED;
 pub use row::{AttemptRow, EndingRow, ForgottenRow, Phase, Record, ReportRow, StepRow, record};
 pub use watched::WatchedAttempt;

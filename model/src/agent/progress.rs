@@ -1,5 +1,6 @@
 //! Events from the daemon: prolog, supervisors, containment, epilog.
 
+use muster_dialect::step::LOGIN_FAILED;
 use muster_proto::durable::StepExit;
 use muster_proto::wire;
 
@@ -9,9 +10,6 @@ use super::{Action, Agent, AttemptKey, Phase, StepKey, StepRow};
 /// Slurm's number of the extern step.
 pub(super) const EXTERN: u32 = 0xffff_fffc;
 pub(super) const BATCH: u32 = 0xffff_fffb;
-/// The error of a batch step that did not get the environment of a login. Supervisors and daemons of different versions
-/// compare it, so it must not change.
-pub const LOGIN_FAILED: &str = "user env retrieval failed";
 
 impl Agent {
     pub(super) fn on_prolog_ended(

@@ -147,6 +147,7 @@ features! {
     UserDeletesReservations = 12, "`user_resv_delete` acts.";
     EnforcedBinding = 12, "`ENFORCE_BINDING_GRES` acts.";
     LaterSettings = 12, "The files may have the settings of Slurm 26.11.";
+    OwnerReleasesLogin = 12, "The owner can release a job that was held because its login failed.";
 }
 
 impl Feature {

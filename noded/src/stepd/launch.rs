@@ -5,7 +5,7 @@ use std::path::Path;
 use std::rc::Rc;
 
 use muster_dialect::errno::{ESLURMD_EXECVE_FAILED, SLURM_ERROR};
-use muster_model::agent::LOGIN_FAILED;
+use muster_dialect::step::LOGIN_FAILED;
 use muster_model::cluster::PLUGIN_FAILED;
 use muster_proto::durable::StepExit;
 use muster_proto::wire::LaunchStep;

@@ -5,12 +5,14 @@ use std::sync::Arc;
 
 use muster_dialect::mail;
 use muster_dialect::state::{JobState, Reason};
-use muster_dialect::step::StepId;
+use muster_dialect::step::{LOGIN_FAILED, StepId};
 use muster_proto::durable::{
-    Attempt, AttemptNode, EndCause, FaultKind, NodePhase, RecordPrepared, RecordRefused, RecordReleased, RecordStepExit,
+    Attempt, AttemptNode, EndCause, FaultKind, HoldKind, NodePhase, RecordPrepared, RecordRefused, RecordReleased,
+    RecordStepExit,
 };
 
 use crate::cluster::command_result::{ReportResult, done, stale};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
@@ -123,7 +125,10 @@ impl Cluster {
         if let Some(job) = unlaunched {
             self.note_launch_error(report.sluid, report.node, &report.why);
             let again = job.may_requeue() || (report.prolog_failed && self.requeues_after_prolog(&job));
-            self.end_unlaunched(&job, report.node, 0, again, true);
+            let is_held = self.end_unlaunched(&job, report.node, 0, again, true);
+            if is_held && report.why == LOGIN_FAILED && self.has(Feature::OwnerReleasesLogin) {
+                self.leave_hold_to_owner(report.sluid);
+            }
         }
         if report.tombstone {
             self.set_phase(report.sluid, report.node, NodePhase::Released, &report.why);
@@ -131,9 +136,24 @@ impl Cluster {
         Ok(done())
     }
 
+    /// Only the owner can mend a failed login, so the owner may release the job.
+    fn leave_hold_to_owner(&mut self, sluid: u64) {
+        self.edit_job(sluid, |row| {
+            row.set_hold(HoldKind::User);
+            "user env retrieval failed requeued held".clone_into(&mut row.reason_detail);
+        });
+    }
+
     /// The node could not start the job. The job is requeued if it may run `again`, and held, so that it
-    /// does not drain the next node too. A job with `--auto-resume` tries again instead.
-    pub(crate) fn end_unlaunched(&mut self, job: &Job, node: u32, wait_status: u32, again: bool, may_hold: bool) {
+    /// does not drain the next node too. A job with `--auto-resume` tries again instead. Returns whether it is held.
+    pub(crate) fn end_unlaunched(
+        &mut self,
+        job: &Job,
+        node: u32,
+        wait_status: u32,
+        again: bool,
+        may_hold: bool,
+    ) -> bool {
         if job.recovers() {
             self.blame_node(job.sluid(), node);
         }
@@ -148,6 +168,7 @@ impl Cluster {
                 "launch failed requeued held".clone_into(&mut row.reason_detail);
             });
         }
+        hold
     }
 
     pub(crate) fn record_released(&mut self, report: &RecordReleased) -> ReportResult {

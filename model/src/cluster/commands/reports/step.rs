@@ -109,7 +109,8 @@ impl Cluster {
         self.note_launch_error(report.sluid, report.node, &report.exit.error);
         if !report.exit.drain_reason.is_empty() {
             let is_plugin = self.has(Feature::Spank) && report.exit.drain_reason == PLUGIN_FAILED;
-            return self.end_unlaunched(&job, report.node, status, job.may_requeue(), !is_plugin);
+            self.end_unlaunched(&job, report.node, status, job.may_requeue(), !is_plugin);
+            return;
         }
         let cause = match () {
             () if report.exit.timed_out => EndCause::Timeout,
