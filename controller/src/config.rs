@@ -56,11 +56,6 @@ pub(crate) fn with_sisters(own: &ConfigFiles, in_force: &[(String, String)]) -> 
     if parsed.config.is_some() { Ok(parsed.files.into_iter().collect()) } else { Err(parsed.errors().join("\n")) }
 }
 
-/// Whether a version from this source has only put a changed `job_submit.lua` in force.
-pub(crate) fn is_only_filter(source: &str) -> bool {
-    conf::file_name(source) == conf::extensions::JOB_SUBMIT.name
-}
-
 /// The files of a version that users and nodes get.
 pub(crate) fn public(files: &ConfigFiles) -> ConfigFiles {
     conf::public_files(&files.texts()).into_iter().collect()

@@ -40,8 +40,10 @@ expect "2 7:00" "$(version) $(sinfo -h -o %l)" "the same files"
 
 # A changed script must not reset that either.
 filter early >"$DIR/c1/job_submit.lua"
-await_log c1 "would reset what scontrol has changed"
+await 10 early comment
 filter first >"$DIR/c1/job_submit.lua"
+await 10 first comment
+expect "4 7:00" "$(version) $(sinfo -h -o %l)" "changed scripts"
 
 # A changed file that lacks version 2, and one with an error.
 echo KillWait=9 >>"$DIR/c3/slurm.conf"
@@ -52,7 +54,7 @@ cp "$DIR/c1/slurm.conf" "$DIR/c3/slurm.conf"
 echo KilWait=9 >>"$DIR/c3/slurm.conf"
 hang_up c3
 await_log c3 "has changed, and is not in force: *KilWait"
-expect 2 "$(version)" "refused files"
+expect 4 "$(version)" "refused files"
 
 # SIGHUP takes the corrected file.
 sed -i s/KilWait/KillWait/ "$DIR/c3/slurm.conf"
@@ -67,7 +69,7 @@ set_count c3 300
 sleep 1.5
 EDITOR="sed -i s/^MaxJobCount=.*/MaxJobCount=400/" must muster config edit
 start_again c3
-await_log c3 "it was written before version 4"
+await_log c3 "it was written before version 6"
 
 # A controller without a record, as after an upgrade.
 kill_daemons c3
@@ -79,13 +81,13 @@ eventually 20 record c3 || wrong "c3 has no record"
 # Only the script comes in force, and neither a broken one nor an old copy.
 filter second >"$DIR/c1/job_submit.lua"
 await 10 second comment
-expect "5 400" "$(version) $(conf MaxJobCount)" "the other files"
+expect "7 400" "$(version) $(conf MaxJobCount)" "the other files"
 echo 'x = = 1' >"$DIR/c1/job_submit.lua"
 await_log c1 "the old script stays in force: *unexpected symbol"
 filter third >"$DIR/c1/job_submit.lua"
 await 10 third comment
 filter second >"$DIR/c2/job_submit.lua"
-await_log c2 "it is the script of version 5"
+await_log c2 "it is the script of version 7"
 expect third "$(comment)"
 
 # The script's version does not vouch for the outdated slurm.conf beside it.

@@ -1,5 +1,6 @@
 //! Puts a new configuration version in force, for the whole cluster at once.
 
+use muster_dialect::conf::extensions::is_only_filter;
 use muster_dialect::conf::{Diagnostic, Origin, PastVersion, Severity, Statements, directory_of};
 use muster_dialect::errno;
 use muster_model::cluster::setting_beyond;
@@ -59,7 +60,7 @@ impl Call<'_> {
     /// they are applied, so that none slips in between.
     async fn check_base(&self, files: &ConfigFiles, request: &Reconfigure) -> Result<u64, Refusal> {
         // A changed script comes with the other files of its base version, and its controller has compared it with the history.
-        if request.force || request.source.is_empty() || config::is_only_filter(&request.source) {
+        if request.force || request.source.is_empty() || is_only_filter(&request.source) {
             return Ok(request.base_version);
         }
         self.member.local.replica.read_index().await?;
@@ -69,7 +70,7 @@ impl Call<'_> {
         };
         // A tool may write a script and slurm.conf together, and the script may have come in force by itself since.
         let mut since_base = rows.iter().filter(|row| row.version > request.base_version);
-        let has_base = request.base_version != 0 && since_base.any(|row| !config::is_only_filter(&row.source));
+        let has_base = request.base_version != 0 && since_base.any(|row| !is_only_filter(&row.source));
         let base_version = if has_base { request.base_version } else { newest.version };
         let mut same_files = request.same_files.clone();
         same_files.push(format!("{}:{}", self.caller.host, request.source));
@@ -94,7 +95,7 @@ fn undone(files: &[(String, String)], rows: &[ConfigRow], same_files: &[String])
         origin: match &row.source[..] {
             "" => Origin::Cluster,
             // It shows nothing about the other files of its host.
-            source if config::is_only_filter(source) => Origin::Cluster,
+            source if is_only_filter(source) => Origin::Cluster,
             source if same_files.contains(&format!("{}:{source}", row.host)) => Origin::SameFiles,
             _ => Origin::OtherFiles,
         },
@@ -116,7 +117,7 @@ fn undone(files: &[(String, String)], rows: &[ConfigRow], same_files: &[String])
 /// Whether the version only has the script that lay beside one of `same_files`. An edit of that script may undo it.
 fn is_own_filter(row: &ConfigRow, same_files: &[String]) -> bool {
     let place = format!("{}:{}", row.host, directory_of(&row.source));
-    config::is_only_filter(&row.source) && same_files.iter().any(|files| directory_of(files) == place)
+    is_only_filter(&row.source) && same_files.iter().any(|files| directory_of(files) == place)
 }
 
 /// Refuses files with errors, and lists all of them. Returns the warnings for the operator, and the notes that the

@@ -149,6 +149,11 @@ pub fn is_private(path: &str, root: &str) -> bool {
     of_path(path, root).is_some_and(|it| !it.functions.is_empty())
 }
 
+/// Whether a version from this source has only put a changed `job_submit.lua` in force.
+pub fn is_only_filter(source: &str) -> bool {
+    super::file_name(source) == JOB_SUBMIT.name
+}
+
 #[cfg(test)]
 mod tests {
     use super::super::{Statements, Stored, parse};

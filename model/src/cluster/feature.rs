@@ -148,6 +148,7 @@ features! {
     EnforcedBinding = 12, "`ENFORCE_BINDING_GRES` acts.";
     LaterSettings = 12, "The files may have the settings of Slurm 26.11.";
     OwnerReleasesLogin = 12, "The owner can release a job that was held because its login failed.";
+    FilterVersions = 12, "A version that only has a changed `job_submit.lua` keeps the changes of `scontrol update`.";
 }
 
 impl Feature {

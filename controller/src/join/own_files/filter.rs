@@ -7,7 +7,7 @@ use muster_channel::outside::Lane;
 use muster_dialect::conf::directory_of;
 use muster_dialect::conf::extensions::JOB_SUBMIT;
 use muster_fields::own::doctor::CHANGED_FILTER_SUBJECT;
-use muster_model::cluster::Cluster;
+use muster_model::cluster::{Cluster, Feature};
 use muster_proto::durable::{ConfigFiles, ConfigRow};
 use muster_proto::wire::Reconfigure;
 use tokio::time::sleep;
@@ -111,8 +111,11 @@ impl Follower<'_> {
         if !had_newest && let Some(row) = history.iter().rfind(|row| script_of(row) == Some(script.text.as_str())) {
             return Err(format!("it is the script of version {}, which has been replaced", row.version));
         }
-        // Each new version resets them, and nobody who edits a script expects that.
-        if let Some(change) = self.requester.member.local.read(Cluster::runtime_changes).first() {
+        // Below that level the new version would reset them, and nobody who edits a script expects that.
+        let local = &self.requester.member.local;
+        if !local.read(|cluster| cluster.has(Feature::FilterVersions))
+            && let Some(change) = local.read(Cluster::runtime_changes).first()
+        {
             return Err(format!("a new version would reset what scontrol has changed ({change})"));
         }
         Ok(())

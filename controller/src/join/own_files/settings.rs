@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_channel::outside::Lane;
-use muster_dialect::conf::extensions::JOB_SUBMIT;
+use muster_dialect::conf::extensions::{JOB_SUBMIT, is_only_filter};
 use muster_dialect::conf::fingerprints;
 use muster_dialect::errno;
 use muster_fields::own::doctor::CHANGED_FILES_SUBJECT;
@@ -89,7 +89,7 @@ impl Follower<'_> {
             if history.last().map(|row| row.version) != Some(in_force.version) {
                 continue;
             }
-            check_newer(reading.written_ms, history.iter().rfind(|row| !config::is_only_filter(&row.source)))?;
+            check_newer(reading.written_ms, history.iter().rfind(|row| !is_only_filter(&row.source)))?;
             match self.send(reading.files, in_force.version).await {
                 Ok(()) => {
                     self.record.set(&reading.digest).await;

@@ -1,5 +1,6 @@
 //! `FoundCluster`, `ApplyConfig`, `RaiseFeatureLevel`: creation of the cluster, and its configuration.
 
+use muster_dialect::conf::extensions::is_only_filter;
 use muster_dialect::errno;
 use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCluster, Origin};
 
@@ -62,7 +63,7 @@ impl Cluster {
         let files = command.files.clone().unwrap_or_default();
         // Before the base is compared: many hosts may send the same files at once.
         if self.config().is_some_and(|in_force| in_force.files == files) {
-            self.on_reconfigure();
+            self.reset_unless_only_filter(command);
             return Ok(Answer { version: current, ..done() });
         }
         if command.base_version != 0 && command.base_version != current {
@@ -80,8 +81,15 @@ impl Cluster {
         }
         let in_force = self.carry_dynamic_nodes(in_force)?;
         self.put_in_force(in_force, origin, command);
-        self.on_reconfigure();
+        self.reset_unless_only_filter(command);
         Ok(Answer { version: current + 1, ..done() })
+    }
+
+    /// Nobody who edits a submit filter expects that to reset the changes of `scontrol`.
+    fn reset_unless_only_filter(&mut self, command: &ApplyConfig) {
+        if !(is_only_filter(&command.source) && self.has(Feature::FilterVersions)) {
+            self.on_reconfigure();
+        }
     }
 
     /// Allows the commands of this level from the next log entry on. Every replica has reported that its program
