@@ -20,6 +20,7 @@ use_thing() {
     x11) DISPLAY=:7 XAUTHORITY=$WORK/cookies bounded "${AS_BOB[@]}" srun -J use -w n1 --x11 true ;;
     purge) purge_old_job ;;
     reconfigure) reconfigure ;;
+    reservation) bounded scontrol create reservation Start=now EndTime=now+3 Nodes=n1 Users=root Flags=OVERLAP,IGNORE_JOBS ;;
     reboot) reboot_node ;;
     power) power_up ;;
     power-down) power_up && sleep 1 && bounded scontrol update NodeName=v1 State=POWER_DOWN_FORCE ;;

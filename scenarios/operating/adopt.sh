@@ -5,7 +5,7 @@
 start_site plain
 
 mkdir -p site/plugstack.conf.d && cp "$DIR"/etc/{slurm,plain}.conf site
-printf '%s\n' JobSubmitPlugins=lua UsePAM=yes MaxJobCount=77 SchedulerParameters=defer,bf_window=60 >>site/slurm.conf
+printf '%s\n' JobSubmitPlugins=lua MCSPlugin=mcs/user MaxJobCount=77 SchedulerParameters=defer,bf_window=60 >>site/slurm.conf
 printf '%s\n' StoragePass=secret PrivateData=usage >site/slurmdbd.conf
 echo "include $WORK/site/plugstack.conf.d/*.conf" >site/plugstack.conf
 echo 'required gate.so' >site/plugstack.conf.d/gate.conf
@@ -13,13 +13,13 @@ cp "$SCENARIOS/../deploy/package/examples/job_submit.lua" site
 
 run muster adopt site --dry-run
 rows() { sed -n "s/^$1  *//p" <<<"$OUT" | tr -s ' ' | cut -d: -f1 | one_line; }
-expect "1 slurm.conf UsePAM / slurmdbd.conf PrivateData" "$RC $(rows 'NOT ENFORCED')"
+expect "1 slurm.conf MCSPlugin / slurmdbd.conf PrivateData" "$RC $(rows 'NOT ENFORCED')"
 expect "slurm.conf SchedulerParameters=defer / slurmdbd.conf StoragePass" "$(rows ignored)"
 expect_match "job_submit.lua the file .* / plugstack.conf gate.so / slurm.conf JobSubmitPlugins, MaxJobCount" "$(rows enforced)"
 [[ $OUT != *secret* ]] || wrong "the password is printed"
 
 run muster config check site/slurm.conf
-expect_match "1 muster: error: not enforced: .*UsePAM.*" "$RC $ERR"
+expect_match "1 muster: error: not enforced: .*MCSPlugin.*" "$RC $ERR"
 
 run muster adopt site
 expect "1 10000" "$RC $(conf MaxJobCount)"
@@ -28,7 +28,7 @@ expect_part "SchedulerParameters=defer is accepted, but this version does not ac
 expect_match "77 2 .*/site/slurm.conf +muster adopt" "$(conf MaxJobCount) $(muster config history | tail -1)"
 
 rm site/{slurmdbd.conf,plugstack.conf}
-sed -i /UsePAM/d site/slurm.conf
+sed -i /MCSPlugin/d site/slurm.conf
 must muster adopt site --dry-run
 
 echo '- {topology: t, ring: {rings: []}}' >site/topology.yaml

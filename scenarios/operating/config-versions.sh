@@ -65,9 +65,9 @@ expect_part "reset to the files: PartitionName=debug MaxTime=5" "$ERR"
 expect "busy infinite debug infinite" "$(sinfo -ho '%R %l' | sort | xargs)"
 
 # Only the change that causes a note prints it. A warning is repeated.
-printf '%s\n' AccountingStorageType=accounting_storage/slurmdbd UsePAM=yes >>"$SLURM_CONF"
+printf '%s\n' AccountingStorageType=accounting_storage/slurmdbd MCSPlugin=mcs/user >>"$SLURM_CONF"
 must scontrol reconfigure
-expect "note: accounting / warning: UsePAM" "$(grep -oE '(note|warning): \w+' <<<"$ERR" | one_line)" "new findings"
+expect "note: accounting / warning: MCSPlugin" "$(grep -oE '(note|warning): \w+' <<<"$ERR" | one_line)" "new findings"
 echo WaitTime=9 >>"$SLURM_CONF"
 must scontrol reconfigure
-expect "warning: UsePAM" "$(grep -oE '(note|warning): \w+' <<<"$ERR" | one_line)" "known findings"
+expect "warning: MCSPlugin" "$(grep -oE '(note|warning): \w+' <<<"$ERR" | one_line)" "known findings"

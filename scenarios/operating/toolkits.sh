@@ -12,7 +12,7 @@ mount -t tmpfs log /var/log && mkdir /var/log/slurm /run/munge || exit 1
 ln -s "$DIR/run/munge.sock" /run/munge/munge.socket.2
 head -c 32 /dev/urandom >key
 
-# start_cluster TOOLKIT [SETTING]: its controller, on hosts that have nothing else. SETTING stops `muster adopt`.
+# start_cluster TOOLKIT: its controller, on hosts that have nothing else.
 start_cluster() {
   local host
   for host in c1 n1; do
@@ -22,8 +22,7 @@ start_cluster() {
   install -m 400 -o carol key "$DIR/hosts/c1/slurm/jwt.key"
   printf '%s\n' SlurmUser=carol "StateSaveLocation=$DIR/state" "SlurmdSpoolDir=$DIR/spool" TLSType=tls/none \
     "$(confinement)" | cat "$SCENARIOS/operating/toolkits/$1.conf" - >"$SLURM_CONF"
-  run on c1 muster adopt /etc/slurm --dry-run
-  expect_match "$(($# - 1)) .*${2:+DIFFERS +slurm.conf +$2: .*}" "$RC $OUT"
+  must on c1 muster adopt /etc/slurm --dry-run
   must on c1 muster init
 }
 
@@ -44,5 +43,5 @@ start_cluster cyclecloud
 cp "$SLURM_CONF" "$DIR/hosts/n1/slurm"
 run_on_node -Z --conf 'CPUs=1 RealMemory=100 Feature=dyn' -N n1 -b
 
-start_cluster google LaunchParameters=enable_nss_slurm
+start_cluster google
 run_on_node --conf-server='c1(127.0.0.1):6820-6830' --conf=Feature=dyn -Z

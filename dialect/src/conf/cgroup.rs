@@ -65,7 +65,7 @@ pub(super) const CGROUP: &[Key] = &[
     key("MemorySwappiness", Number(100), "", Support::Acted),
     key("MinRAMSpace", Number(u32::MAX as u64), "30", Support::Acted),
     key("MusterJobPids", Number(1 << 22), "", Support::Acted),
-    key("SignalChildrenProcesses", Bool, "no", Support::Inert),
+    key("SignalChildrenProcesses", Bool, "no", Support::Acted),
     key("SystemdTimeout", Number(u32::MAX as u64), "1000", Support::Inert),
 ];
 

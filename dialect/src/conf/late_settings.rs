@@ -83,7 +83,33 @@ const ALL: &[LateSetting] = &[
     key("PrologFlags=ForceRequeueOnFail", 12, |config| config.scripts.prolog_flags.force_requeue_on_fail),
     key("user_resv_delete", 12, |config| config.has_word(&USER_RESERVATION_DELETE)),
     key("ENFORCE_BINDING_GRES", 12, Config::enforces_gres_binding),
+    key("UsePAM", 12, |config| is_on(config, "UsePAM")).at_once(),
+    key("VSizeFactor", 12, |config| is_on(config, "VSizeFactor")).at_once(),
+    key("PropagatePrioProcess", 12, |config| is_on(config, "PropagatePrioProcess")).at_once(),
+    key("UnkillableStepProgram", 12, |config| is_on(config, "UnkillableStepProgram")).at_once(),
+    key("ResvProlog", 12, |config| is_on(config, "ResvProlog")).at_once(),
+    key("ResvEpilog", 12, |config| is_on(config, "ResvEpilog")).at_once(),
+    key("SlurmctldPrimaryOnProg", 12, |config| is_on(config, "SlurmctldPrimaryOnProg")).at_once(),
+    key("SlurmctldPrimaryOffProg", 12, |config| is_on(config, "SlurmctldPrimaryOffProg")).at_once(),
+    key("Parameters of nodes", 12, |config| config.nodes.iter().any(|it| !it.parameters.is_empty())).at_once(),
+    key("l3cache_as_socket", 12, |config| config.slurmd_parameters.contains_key("l3cache_as_socket")).at_once(),
+    key("numa_node_as_socket", 12, |config| config.slurmd_parameters.contains_key("numa_node_as_socket")).at_once(),
+    key("shutdown_on_reboot", 12, |config| config.slurmd_parameters.contains_key("shutdown_on_reboot")).at_once(),
+    key("max_array_tasks", 12, |config| config.scheduler_parameters.contains_key("max_array_tasks")).at_once(),
+    key("disable_job_shrink", 12, |config| config.scheduler_parameters.contains_key("disable_job_shrink")).at_once(),
+    key("disable_triggers", 12, |config| config.slurmctld_parameters.contains_key("disable_triggers")).at_once(),
+    key("disable_http", 12, |config| is_listed(config, "CommunicationParameters", "disable_http")).at_once(),
+    key("explicit_scancel", 12, |config| is_listed(config, "ScronParameters", "explicit_scancel")).at_once(),
 ];
+
+fn is_on(config: &Config, key: &str) -> bool {
+    let text = config.setting(key).map(ToString::to_string).unwrap_or_default();
+    !["", "0", "no"].iter().any(|off| text.eq_ignore_ascii_case(off))
+}
+
+fn is_listed(config: &Config, key: &str, word: &str) -> bool {
+    config.plugins(key).iter().any(|listed| listed == word)
+}
 
 const fn key(name: &'static str, level: u32, is_set: fn(&Config) -> bool) -> LateSetting {
     LateSetting { name, level, acts_at_once: false, file: None, is_set }

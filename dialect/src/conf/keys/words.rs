@@ -220,6 +220,7 @@ pub(super) const SCHEDULER: &[&str] = &[
     "ignore_constraint_validation",
     "ignore_prefer_validation",
     "jobs_per_user_per_hour",
+    "kill_invalid_depend",
     "max_array_tasks",
     "max_rpc_cnt",
     "max_sched_time",

@@ -189,8 +189,8 @@ mod tests {
 
     #[test]
     fn each_key_gets_the_effect_that_the_tables_give_it() {
-        let conf = "ClusterName=c\nSlurmctldHost=a\nUsePAM=yes\nMailDomian=x\nCacheGroups=0\n\
-                    schedulerparameters=bf_window=9,defer,max_array_tasks=9\nSwitchType=switch/hpe_slingshot\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g MaxCPUsPerSocket=2\n";
+        let conf = "ClusterName=c\nSlurmctldHost=a\nMCSPlugin=mcs/user\nMailDomian=x\nCacheGroups=0\n\
+                    schedulerparameters=bf_window=9,defer,delay_boot=9\nSwitchType=switch/hpe_slingshot\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g MaxCPUsPerSocket=2\n";
         let files =
             [("/e/slurm.conf".to_owned(), conf.to_owned()), ("/e/cgroup.conf".into(), "ConstrainCores=yes".into())];
         let verdicts = of_keys(&parse(&Stored(&files), "/e/slurm.conf"));
@@ -203,8 +203,8 @@ mod tests {
                 .collect::<Vec<_>>()
         };
         assert_eq!(of(Effect::Error), ["line"]);
-        assert_eq!(of(Effect::NotEnforced), ["MaxCPUsPerSocket", "UsePAM"]);
-        assert_eq!(of(Effect::Differs), ["SchedulerParameters=max_array_tasks=9", "SwitchType=hpe_slingshot"]);
+        assert_eq!(of(Effect::NotEnforced), ["MaxCPUsPerSocket", "MCSPlugin"]);
+        assert_eq!(of(Effect::Differs), ["SchedulerParameters=delay_boot=9", "SwitchType=hpe_slingshot"]);
         assert_eq!(of(Effect::Ignored), ["ConstrainCores=yes", "CacheGroups", "SchedulerParameters=defer"]);
         assert_eq!(of(Effect::Enforced), ["AllowGroups"]);
         let kept =

@@ -162,7 +162,7 @@ fn of_debug_flags_only_those_that_nothing_follows_from_are_noted() {
 fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
     // (line, whether it would keep something out)
     for (line, is_guard) in [
-        ("PreemptParameters=suspend_grace_time=5", false),
+        ("SchedulerParameters=assoc_limit_stop", false),
         ("InactiveLimit=30", false),
         ("NamespaceType=namespace/tmpfs", true),
         ("NamespaceType=namespace/linux", true),
@@ -218,8 +218,8 @@ fn no_later_line_replaces_auth_slurm() {
 
 #[test]
 fn rules_that_are_not_enforced_and_values_without_counterpart_warn() {
-    let message = "4:1: warning: UsePAM is accepted, but this version does not enforce it";
-    assert_eq!(one("UsePAM=yes"), message);
+    let message = "4:1: warning: MCSPlugin is accepted, but this version does not enforce it";
+    assert_eq!(one("MCSPlugin=mcs/user"), message);
     assert!(one("TaskPlugin=affinity,cray_aries").contains("warning: TaskPlugin=cray_aries is not supported"));
     assert!(
         one("SchedulerParameters=bf_interval=often")
