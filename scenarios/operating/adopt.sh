@@ -16,6 +16,7 @@ rows() { sed -n "s/^$1  *//p" <<<"$OUT" | tr -s ' ' | cut -d: -f1 | one_line; }
 expect "1 slurm.conf MCSPlugin / slurmdbd.conf PrivateData" "$RC $(rows 'NOT ENFORCED')"
 expect "slurm.conf SchedulerParameters=defer / slurmdbd.conf StoragePass" "$(rows ignored)"
 expect_match "job_submit.lua the file .* / plugstack.conf gate.so / slurm.conf JobSubmitPlugins, MaxJobCount" "$(rows enforced)"
+expect_part "SchedulerParameters=defer,bf_window=60,bf_job_part_count_reserve=0" "$OUT"
 [[ $OUT != *secret* ]] || wrong "the password is printed"
 
 run muster config check site/slurm.conf
@@ -47,4 +48,4 @@ expect_match "1 namespace.yaml .*" "$RC $(rows 'NOT ENFORCED')"
 
 sed -i 's/bf_window=60/&,max_switch_wait=24:00:00/' site/slurm.conf
 run muster adopt site --dry-run
-expect ignored "$(awk '/max_switch_wait/ { print $1 }' <<<"$OUT")" "a value that is no number"
+expect ignored "$(awk '/max_switch_wait/ && !/bf_job_part_count_reserve/ { print $1 }' <<<"$OUT")" "a value that is no number"

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use muster_dialect::conf::{AccountingStorage, Config};
+use muster_dialect::conf::{AccountingStorage, Config, SchedulerType};
 
 /// File systems that several hosts share, by the number that statfs(2) gives.
 const SHARED: [(u32, &str); 7] = [
@@ -22,6 +22,7 @@ pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
     let points = [
         controllers(config.slurmctld_hosts.len()),
         state_location(config),
+        planned_starts(config),
         (!has_user).then(|| format!("SlurmUser={} does not exist on this host. Create the user.", config.slurm_user)),
         (config.accounting_storage == AccountingStorage::Slurmdbd).then(|| {
             "Accounts, limits and usage are in slurmdbd's database. Bring them with \"muster import slurm\".".to_owned()
@@ -62,6 +63,19 @@ fn controllers(count: usize) -> Option<String> {
         }
         _ => None,
     }
+}
+
+/// The one default of the scheduler that differs from Slurm's.
+fn planned_starts(config: &Config) -> Option<String> {
+    const WORD: &str = "bf_job_part_count_reserve";
+    if config.scheduler_type != SchedulerType::Backfill || config.scheduler_parameters.contains_key(WORD) {
+        return None;
+    }
+    let present = config.setting("SchedulerParameters").map(|words| format!("{words},")).unwrap_or_default();
+    Some(format!(
+        "Muster's backfill protects the start of one waiting job in each partition, and Slurm's that of every job that it \
+         tests. For Slurm's policy, write: SchedulerParameters={present}{WORD}=0"
+    ))
 }
 
 fn state_location(config: &Config) -> Option<String> {
