@@ -143,7 +143,7 @@ impl Controller {
         Ok(Self { controller, stop, serving, joining, health, snapshots, of_rest, own_files: None, primary_programs })
     }
 
-    /// Puts these files in force whenever they have changed on this host.
+    /// Puts these files in force if they have changed on this host since the last start, and follows `job_submit.lua`.
     pub fn follow_own_files(&mut self, files: join::OwnFiles) {
         self.own_files = Some(tokio::spawn(join::follow_own_files(self.controller.clone(), files)));
     }

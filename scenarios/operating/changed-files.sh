@@ -52,13 +52,17 @@ await_log c3 "has changed, and is not in force: stale base*MaxJobCount=200"
 await 10 "*c3: the activation of changed files*" findings
 cp "$DIR/c1/slurm.conf" "$DIR/c3/slurm.conf"
 echo KilWait=9 >>"$DIR/c3/slurm.conf"
-hang_up c3
+restart c3
 await_log c3 "has changed, and is not in force: *KilWait"
 expect 4 "$(version)" "refused files"
 
-# SIGHUP takes the corrected file.
+# SIGHUP does not take the corrected file, because logrotate sends it too. A restart does.
 sed -i s/KilWait/KillWait/ "$DIR/c3/slurm.conf"
 hang_up c3
+await_log c3 "SIGHUP: the configuration in force stays"
+sleep 2
+expect 4 "$(version)" "after SIGHUP"
+restart c3
 await 20 "9 sec" conf KillWait
 is_quiet() { ! findings | grep -q 'the activation'; }
 eventually 10 is_quiet || wrong "the doctor still warns"

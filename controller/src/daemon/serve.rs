@@ -9,7 +9,7 @@ use muster_controller::{Controller, MailProg, NameService, OwnFiles, ProcessAgen
 use muster_raft_store::StoreKind;
 use tokio::runtime::{Builder, Handle};
 use tokio::signal::unix::{SignalKind, signal};
-use tokio::sync::{Notify, oneshot};
+use tokio::sync::oneshot;
 
 use super::auth;
 use super::pid_file::PidFile;
@@ -143,10 +143,8 @@ async fn follow_signals(
         "serving"
     );
     ready();
-    let reload = Arc::new(Notify::new());
     if !is_copy(&plan.conf_path) {
-        let (path, at_start) = (plan.conf_path.clone(), plan.own_files());
-        controller.follow_own_files(OwnFiles { path, at_start, reload: reload.clone() });
+        controller.follow_own_files(OwnFiles { path: plan.conf_path.clone(), at_start: plan.own_files() });
     }
     loop {
         tokio::select! {
@@ -156,7 +154,7 @@ async fn follow_signals(
             _ = terminate.recv() => break,
             _ = interrupt.recv() => break,
             _ = user2.recv() => muster_channel::log::reopen(),
-            _ = hang_up.recv() => on_hang_up(&controller, plan, &reload),
+            _ = hang_up.recv() => on_hang_up(&controller, plan),
         }
     }
     tracing::info!("stopping");
@@ -174,12 +172,11 @@ fn ended(controller: Controller, why: String) -> Result<()> {
     Err(anyhow!(why))
 }
 
-/// logrotate sends SIGHUP too, so it has no effect on the cluster unless this host's files have changed.
-fn on_hang_up(controller: &Controller, plan: &Plan, reload: &Notify) {
+/// SIGHUP puts nothing in force: logrotate sends it too, whatever this host's files say at that moment.
+fn on_hang_up(controller: &Controller, plan: &Plan) {
     muster_channel::log::reopen();
-    reload.notify_one();
     if let Some(config) = controller.config() {
-        tracing::info!(version = config.version, "SIGHUP: looking for changed files");
+        tracing::info!(version = config.version, "SIGHUP: the configuration in force stays");
         tokio::spawn(own_files::compare(config, plan.conf_path.clone()));
     }
 }

@@ -1,7 +1,7 @@
 //! Puts this host's configuration files in force when they have changed (docs/adr/0090).
 //!
 //! ```text
-//! start, SIGHUP ─► settings ─┐
+//! at the start ─► settings ──┐
 //!                            ├─► changed since the record? ─► request, as `muster config apply` sends it ─► leader
 //! twice a second ─► filter ──┘
 //! ```
@@ -18,7 +18,6 @@ use std::sync::Arc;
 
 use muster_proto::durable::ConfigFiles;
 use muster_raft_store::StoreKind;
-use tokio::sync::Notify;
 
 use self::request::Requester;
 use crate::context::ControllerContext;
@@ -29,8 +28,6 @@ pub struct OwnFiles {
     pub path: PathBuf,
     /// What they said when the controller started. `None`: they had errors.
     pub at_start: Option<ConfigFiles>,
-    /// Asks for another look at them.
-    pub reload: Arc<Notify>,
 }
 
 /// Runs for as long as the controller.

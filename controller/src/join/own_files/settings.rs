@@ -1,4 +1,4 @@
-//! slurm.conf and the files beside it count at the start and after SIGHUP, if they have changed.
+//! slurm.conf and the files beside it count at the start, if they have changed.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use muster_fields::own::same_files;
 use muster_model::config::InForce;
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::Reconfigure;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 
 use super::OwnFiles;
 use super::record::{Record, digest_of, written_ms};
@@ -47,14 +47,15 @@ struct Follower<'a> {
 pub(super) async fn follow(requester: &Requester, own: &OwnFiles, state_dir: &Path) {
     let at_start = own.at_start.as_ref().map(digest_of_settings).unwrap_or_default();
     let record = Record::open(state_dir.join(RECORD), &at_start).await;
-    let mut is_due = !record.has(&at_start);
+    let has_changed = !record.has(&at_start);
     let mut follower = Follower { requester, path: &own.path, record };
     let mut result = Ok(());
+    if has_changed {
+        result = follower.activate().await.map_err(|why| follower.describe(&why));
+    }
     let mut looked = (0, Instant::now());
     loop {
-        if is_due {
-            result = follower.activate().await.map_err(|why| follower.describe(&why));
-        } else if let Some(in_force) = requester.member.config() {
+        if let Some(in_force) = requester.member.config() {
             let looks_again = result.is_err() && looked.1.elapsed() >= LOOK_AT_REFUSED_EVERY;
             if looks_again || in_force.version != looked.0 {
                 looked = (in_force.version, Instant::now());
@@ -66,7 +67,7 @@ pub(super) async fn follow(requester: &Requester, own: &OwnFiles, state_dir: &Pa
             }
         }
         requester.controller.health.troubles.record(Witness::Controller, CHANGED_FILES_SUBJECT, result.clone());
-        is_due = timeout(LOOK_EVERY, own.reload.notified()).await.is_ok();
+        sleep(LOOK_EVERY).await;
     }
 }
 
