@@ -1,4 +1,4 @@
-//! Puts this host's configuration files in force when they have changed (docs/adr/0090).
+//! Puts this host's configuration files in force when they have changed (docs/adr/0085).
 //!
 //! ```text
 //! at the start ─► settings ──┐
