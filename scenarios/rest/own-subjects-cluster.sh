@@ -45,6 +45,10 @@ expect_match 'n4 root it burns cancelled.*' "$(got '.fences[] | [.node, .by, .wh
 must_api "$ROOT" POST nodes/reboot '{"nodes": "n1", "asap": true, "next_state": "DOWN", "reason": "kernel"}'
 expect_match '.*REBOOT.*NextState=DOWN.*kernel.*' "$(scontrol -o show node n1)"
 
+# A controller that has just restarted has no timings yet.
+unset SCENARIO_KILL_LEADER
+timed() { api "$ALICE" GET status && got '[.timings[].name]'; }
+await 30 '*c1*' timed
 kill -9 "$(<"$DIR/run/c2.pid")" "$(<"$DIR/run/c3.pid")"
 must_api "$ALICE" GET status
 expect '[null,"unreachable","unreachable","c1"]' "$(got '[.term, .replicas[1:][].role, .timings[].name]')"
