@@ -16,7 +16,7 @@ unset VISUAL
 set_count() { sed -i "s/^MaxJobCount=.*/MaxJobCount=$2/" "$DIR/$1/slurm.conf"; }
 restart() { kill_daemons "$1" && start_again "$1"; }
 hang_up() { kill -HUP "$(cat "$DIR/run/$1.pid")"; }
-await_log() { await 20 "*$2*" cat "$DIR/log/$1.out"; }
+await_log() { eventually 20 grep -q "$2" "$DIR/log/$1.out" || wrong "$1 has not logged: $2"; }
 version() { muster config history | awk 'END { print $1 }'; }
 comment() { shown job "$(sbatch --parsable -H --wrap true)" Comment; }
 record() { cat "$DIR/state/plain/$1/seen-${2:-files}"; }
@@ -48,12 +48,12 @@ expect "4 7:00" "$(version) $(sinfo -h -o %l)" "changed scripts"
 # A changed file that lacks version 2, and one with an error.
 echo KillWait=9 >>"$DIR/c3/slurm.conf"
 restart c3
-await_log c3 "has changed, and is not in force: stale base*MaxJobCount=200"
+await_log c3 "has changed, and is not in force: stale base.*MaxJobCount=200"
 await 10 "*c3: the activation of changed files*" findings
 cp "$DIR/c1/slurm.conf" "$DIR/c3/slurm.conf"
 echo KilWait=9 >>"$DIR/c3/slurm.conf"
 restart c3
-await_log c3 "has changed, and is not in force: *KilWait"
+await_log c3 "has changed, and is not in force: .*KilWait"
 expect 4 "$(version)" "refused files"
 
 # SIGHUP does not take the corrected file, because logrotate sends it too. A restart does.
@@ -87,7 +87,7 @@ filter second >"$DIR/c1/job_submit.lua"
 await 10 second comment
 expect "7 400" "$(version) $(conf MaxJobCount)" "the other files"
 echo 'x = = 1' >"$DIR/c1/job_submit.lua"
-await_log c1 "the old script stays in force: *unexpected symbol"
+await_log c1 "the old script stays in force: .*unexpected symbol"
 filter third >"$DIR/c1/job_submit.lua"
 await 10 third comment
 filter second >"$DIR/c2/job_submit.lua"
