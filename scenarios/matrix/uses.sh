@@ -30,6 +30,7 @@ use_thing() {
     socket) bounded curl -sS --unix-socket "$THING" -o /dev/null http://localhost/ ;;
     shutdown) shut_down_once && bounded srun -J use -w n1 true ;;
     failover) fail_over_once && bounded srun -J use -w n1 true ;;
+    handover) bounded muster replica transfer ;;
     *) wrong "the table has the unknown use $USE" ;;
   esac
 }
