@@ -34,7 +34,7 @@ const HOSTS_BYTES_MAX: usize = 64 * 1024;
 const JOB_BYTES_MAX: usize = 256 * 1024;
 /// Jobs that one job may wait for. So many fit into a record, with their text.
 const DEPENDENCY_TERMS_MAX: usize = 5_000;
-/// The same before `Feature::LongDependencyLists`.
+/// Jobs that one job may wait for in a cluster without `Feature::LongDependencyLists`.
 const FIRST_DEPENDENCY_TERMS_MAX: usize = 1_000;
 /// The same, summed over all waiting jobs of one user. When a job ends, every dependency on it is checked.
 pub(crate) const USER_TERMS_MAX: u64 = 100_000;

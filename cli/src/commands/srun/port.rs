@@ -45,7 +45,8 @@ impl StepPort {
     }
 }
 
-/// Binds the port for a moment and returns its number. The socket never listens, so nobody can connect to it.
+/// Binds a TCP socket to check that the port is free, and returns its number. It does not call `listen`, so it accepts
+/// no connections.
 fn free_port(port: u16) -> Option<u16> {
     let socket = socket_with(AddressFamily::INET, SocketType::STREAM, SocketFlags::CLOEXEC, None).ok()?;
     bind(&socket, &SocketAddrV4::new(Ipv4Addr::UNSPECIFIED, port)).ok()?;

@@ -111,7 +111,7 @@ impl Follower<'_> {
         if !had_newest && let Some(row) = history.iter().rfind(|row| script_of(row) == Some(script.text.as_str())) {
             return Err(format!("it is the script of version {}, which has been replaced", row.version));
         }
-        // Below that level the new version would reset them, and nobody who edits a script expects that.
+        // Without `FilterVersions`, a new configuration version would reset the changes made with `scontrol update`.
         let local = &self.requester.member.local;
         if !local.read(|cluster| cluster.has(Feature::FilterVersions))
             && let Some(change) = local.read(Cluster::runtime_changes).first()

@@ -85,7 +85,7 @@ impl Cluster {
         Ok(Answer { version: current + 1, ..done() })
     }
 
-    /// Nobody who edits a submit filter expects that to reset the changes of `scontrol`.
+    /// Resets the changes made with `scontrol`, unless the command only replaces `job_submit.lua`. Slurm keeps them then too.
     fn reset_unless_only_filter(&mut self, command: &ApplyConfig) {
         if !(is_only_filter(&command.source) && self.has(Feature::FilterVersions)) {
             self.on_reconfigure();
