@@ -15,3 +15,9 @@ id=$(grep -oE 'job allocation [0-9]+' err | grep -oE '[0-9]+' | tail -1)
 [ "$(srun --jobid="$id" sh -c 'echo $SLURM_JOB_ID')" = "$id" ] || wrong "srun --jobid in it"
 scancel "$id"
 eventually 10 is_over "$id" || wrong "not given back"
+
+# A command that crashes is a failure, and one that the user kills is not (salloc(1), "Return value").
+for signal_and_code in SEGV:1 TERM:1 KILL:0; do
+  run salloc -Q sh -c "kill -${signal_and_code%:*} \$\$"
+  expect "${signal_and_code#*:}" "$RC" "salloc after SIG${signal_and_code%:*}"
+done

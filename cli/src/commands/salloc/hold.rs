@@ -1,5 +1,6 @@
 //! While the command runs: the allocation is watched, signals are passed on, and at the end it is given back.
 
+use std::os::unix::process::ExitStatusExt;
 use std::process::ExitStatus;
 
 use nix::sys::signal::{Signal, kill};
@@ -35,11 +36,10 @@ impl Held<'_> {
         let (status, revoked) = self.watch(&mut child, program.interactive, signals).await;
         if !revoked {
             self.reporter.info(&format!("Relinquishing job allocation {}", self.granted.job_id));
-            let wait_status = std::os::unix::process::ExitStatusExt::into_raw(status);
+            let wait_status = status.into_raw();
             give_back(self.client, self.granted.sluid, wait_status.cast_unsigned()).await;
         }
-        // As Slurm does: a command that a signal ended leaves no code behind.
-        status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(0)
+        exit_code(status)
     }
 
     async fn cannot_start(&self, program: &Program, error: &std::io::Error) -> u8 {
@@ -73,6 +73,15 @@ impl Held<'_> {
                 signal = signals.next() => pass_on(child, Some(signal).filter(|signal| is_for_command(*signal))),
             }
         }
+    }
+}
+
+/// By salloc(1), the signals with which a user ends a shell are no failure.
+fn exit_code(status: ExitStatus) -> u8 {
+    match status.signal().map(Signal::try_from) {
+        None => status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(1),
+        Some(Ok(Signal::SIGHUP | Signal::SIGINT | Signal::SIGQUIT | Signal::SIGKILL)) => 0,
+        Some(_) => 1,
     }
 }
 

@@ -17,9 +17,6 @@ use super::{mpi, multi_prog};
 use crate::connect::{Reach, Reporter, Site, Variables, failed, os_error, user_name};
 use crate::request::{Draft, Source, plugins};
 
-/// The exit code of a step that was killed, as Slurm does it after a failed prolog.
-const KILLED: u8 = 137;
-
 /// Applies what follows from options and the command, before the size of the step is decided.
 pub(super) fn complete(draft: &mut Draft, command: &[String]) -> Result<(), OptionError> {
     if draft.client.launch.external_launcher {
@@ -107,7 +104,7 @@ impl Launch {
             0 => Ok(()),
             code => {
                 reporter.error(&format!("srun prolog failed rc = {code}. Aborting step."));
-                Err(KILLED)
+                Err(failed())
             }
         }
     }
