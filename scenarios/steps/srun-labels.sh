@@ -11,6 +11,12 @@ srun -Q -w n1 -u bash -c 'printf part; sleep 6; echo' >out &
 eventually 5 eval '[ "$(cat out)" = part ]' || fail "part of a line at once with -u" "$(cat out)"
 wait
 
+# With -u only standard output is a terminal, and it changes no byte.
+terminals() { as alice srun -Q "$@" bash -c 'for fd in 0 1 2; do [ ! -t $fd ] || echo $fd >/dev/stdout; done'; }
+expect "1 " "$(terminals -u) $(terminals)" "terminals with and without -u"
+head -c 300000 /dev/urandom >bytes
+srun -Q -u cat bytes | cmp - bytes || wrong "-u has changed or lost bytes"
+
 # Files that the nodes open.
 srun -Q -w n1 -n2 -l -o task.%t bash -c 'echo a; echo e >&2; printf rest'
 expect "1: a~1: e~1: rest~" "$(tr '\n' '~' <task.1)" "a file for each task"

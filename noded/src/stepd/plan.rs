@@ -50,6 +50,7 @@ pub(crate) struct Plan {
     /// `None`: that of the node daemon.
     pub(crate) nice: Option<Nice>,
     pub(crate) pty: Option<(u16, u16)>,
+    pub(crate) is_unbuffered: bool,
     pub(crate) attached: bool,
     pub(crate) is_batch: bool,
     pub(crate) task_end: TaskEnd,
@@ -152,6 +153,7 @@ impl Plan {
             virtual_limit_bytes: launch.confinement.as_ref().map_or(0, |it| it.virtual_limit_bytes),
             nice,
             pty: step.pty.then(|| (bounded(step.pty_rows, 24), bounded(step.pty_columns, 80))),
+            is_unbuffered: step.unbuffered,
             attached: step.attached && !is_batch,
             is_batch,
             task_end: match step.exec.task_options.as_ref().is_some_and(|options| options.wait_for_children) {

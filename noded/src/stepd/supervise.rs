@@ -205,7 +205,6 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         Ok(session) => session,
         Err(why) => return Ok(not_started(state, StartFailure::of_pam(plan, &why)).await),
     };
-    let is_unbuffered = launch.spec().is_some_and(|spec| spec.unbuffered);
     // A container's runtime, or the process that waits for children, would be in the way of the debugger.
     let is_plain = enclosure.container.is_none() && plan.task_end == TaskEnd::WithProgram;
     let mut context = TaskContext {
@@ -217,7 +216,7 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         mpi: MpiAccess::default(),
         plugins: &state.plugins,
         session: session.as_ref(),
-        labels: plan.label_width.map(|width| Labels::new(width, is_unbuffered)).transpose()?,
+        labels: plan.label_width.map(|width| Labels::new(width, plan.is_unbuffered)).transpose()?,
     };
     let _frequencies = cpu_frequency::set(state);
     let ran = start_and_wait(state, &context, &mut children).await;

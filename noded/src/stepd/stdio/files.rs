@@ -12,6 +12,7 @@ use muster_proto::wire::LaunchStep;
 use nix::fcntl::OFlag;
 use nix::unistd::pipe2;
 
+use super::terminal;
 use crate::step_protocol::messages::Launch;
 use crate::stepd::plan::Plan;
 use crate::stepd::plan::streams::Stream;
@@ -74,7 +75,7 @@ impl<'a> Files<'a> {
         let names = &self.plan.names;
         let mut ends = PipeEnds::default();
         let stdin = self.input(&names.stdin, global, &mut ends.stdin)?;
-        let stdout = self.output(&names.stdout, global, &mut ends.stdout)?;
+        let stdout = self.standard_output(global, &mut ends.stdout)?;
         let stderr = match &names.stderr {
             None => Descriptor::AsOutput,
             Some(stream) => self.output(stream, global, &mut ends.stderr)?,
@@ -90,6 +91,19 @@ impl<'a> Files<'a> {
         }
         let Stream::File(pattern) = stream else { return null() };
         Ok(Descriptor::Named { name: self.names.expand(pattern, global), truncate: false })
+    }
+
+    /// A node that has run out of terminals gives a pipe, so that the task runs all the same.
+    fn standard_output(&mut self, global: u32, end: &mut Option<OwnedFd>) -> io::Result<Descriptor> {
+        let stream = &self.plan.names.stdout;
+        if self.plan.is_unbuffered
+            && stream.is_piped(global)
+            && let Ok((read, write)) = terminal::for_output(&self.plan.user)
+        {
+            *end = Some(read);
+            return Ok(Descriptor::Made(write));
+        }
+        self.output(stream, global, end)
     }
 
     fn output(&mut self, stream: &Stream, global: u32, end: &mut Option<OwnedFd>) -> io::Result<Descriptor> {

@@ -1,11 +1,13 @@
-//! The pseudo terminal of `srun --pty`. It belongs to the user, because programs open it by name (`$(tty)`, `/dev/tty`, `screen`).
+//! The pseudo terminals of `srun --pty` and `srun --unbuffered`. They belong to the user, because programs open them by
+//! name (`$(tty)`, `/dev/tty`, `screen`).
 
 use std::fs::{self, Permissions};
 use std::io;
 use std::os::fd::OwnedFd;
 use std::os::unix::fs::{PermissionsExt, fchown};
 
-use nix::pty::{Winsize, openpty};
+use nix::pty::{OpenptyResult, Winsize, openpty};
+use rustix::termios::{OptionalActions, OutputModes, tcgetattr, tcsetattr};
 
 use super::files::{Descriptor, PipeEnds, TaskStreams};
 use crate::job_user::JobUser;
@@ -13,17 +15,32 @@ use crate::job_user::JobUser;
 /// The three descriptors of a task, and the supervisor's end.
 pub(crate) fn make((rows, columns): (u16, u16), user: &JobUser) -> io::Result<(TaskStreams, PipeEnds)> {
     let size = Winsize { ws_row: rows, ws_col: columns, ws_xpixel: 0, ws_ypixel: 0 };
-    let pty = openpty(Some(&size), None)?;
-    for fd in [&pty.master, &pty.slave] {
-        rustix::io::fcntl_setfd(fd, rustix::io::FdFlags::CLOEXEC)?;
-    }
-    give(&pty.slave, user)?;
+    let pty = open(Some(&size), user)?;
     let streams = TaskStreams {
         stdin: Descriptor::Made(pty.slave.try_clone()?),
         stdout: Descriptor::Made(pty.slave.try_clone()?),
         stderr: Descriptor::Made(pty.slave),
     };
     Ok((streams, PipeEnds { terminal: Some(pty.master), ..PipeEnds::default() }))
+}
+
+/// Returns the ends for reading and for writing of a terminal that passes all bytes on unchanged. The C library flushes
+/// each line to a terminal, and only full buffers to a pipe.
+pub(super) fn for_output(user: &JobUser) -> io::Result<(OwnedFd, OwnedFd)> {
+    let pty = open(None, user)?;
+    let mut settings = tcgetattr(&pty.slave)?;
+    settings.output_modes.remove(OutputModes::OPOST);
+    tcsetattr(&pty.slave, OptionalActions::Now, &settings)?;
+    Ok((pty.master, pty.slave))
+}
+
+fn open(size: Option<&Winsize>, user: &JobUser) -> io::Result<OpenptyResult> {
+    let pty = openpty(size, None)?;
+    for fd in [&pty.master, &pty.slave] {
+        rustix::io::fcntl_setfd(fd, rustix::io::FdFlags::CLOEXEC)?;
+    }
+    give(&pty.slave, user)?;
+    Ok(pty)
 }
 
 /// Sets owner and rights as a login does: `write` and `wall` run with the group tty, which may write to terminals.
