@@ -10,7 +10,7 @@ cp "$SLURM_CONF" plain.conf
 set_keys() { write_for_node slurm.conf "$(<plain.conf)" "$@"; }
 
 # VSizeFactor limits each process. With OverMemoryKill it also limits their sum.
-expect unlimited "$(as alice srun -Q --mem=100 bash -c 'ulimit -v')" "without VSizeFactor"
+expect "unlimited 102400" "$(words as alice srun -Q --mem=100 bash -c 'ulimit -v; ulimit -m')" "without VSizeFactor"
 set_keys VSizeFactor=150 JobAcctGatherParams=OverMemoryKill
 expect "153600 153600" "$(as alice srun -Q --mem=100 bash -c 'echo $(ulimit -Sv) $(ulimit -Hv)')" "VSizeFactor"
 submit alice --mem=1000 -o "$WORK/out" --wrap 'ulimit -v; srun -Q --mem=50 sh -c "ulimit -v"'

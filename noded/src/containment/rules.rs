@@ -142,6 +142,7 @@ impl ConfinementRules {
             nice_rule: self.nice_rule.into(),
             suspend_grace_s: self.suspend_grace_s,
             signals_children: self.signals_children,
+            resident_limit_bytes: limit_bytes,
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }

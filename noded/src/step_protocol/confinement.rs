@@ -46,6 +46,9 @@ pub struct Confinement {
     /// `SignalChildrenProcesses`.
     #[prost(bool, tag = "14005")]
     pub signals_children: bool,
+    /// The step's memory, which tasks see as `RLIMIT_RSS`; 0: the site does not allocate memory.
+    #[prost(uint64, tag = "14006")]
+    pub resident_limit_bytes: u64,
 }
 
 /// What counts as the memory of a process (`JobAcctGatherParams`).

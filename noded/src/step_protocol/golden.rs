@@ -85,6 +85,7 @@ fn confinement() -> Vec<Sample> {
             nice_rule: 1,
             suspend_grace_s: 4,
             signals_children: true,
+            resident_limit_bytes: 6,
         }),
         Sample::of(&Cgroups {
             hierarchies,

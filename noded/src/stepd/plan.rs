@@ -45,6 +45,8 @@ pub(crate) struct Plan {
     pub(crate) work_dir: String,
     pub(crate) umask: u32,
     pub(crate) rlimits: Vec<RLimit>,
+    /// Linux does not enforce this limit, but programs such as Dask size themselves by it; 0: no limit.
+    pub(crate) resident_limit_bytes: u64,
     /// `VSizeFactor`; 0: no limit.
     pub(crate) virtual_limit_bytes: u64,
     /// `None`: that of the node daemon.
@@ -151,6 +153,7 @@ impl Plan {
                 step.exec.rlimits.clone()
             },
             virtual_limit_bytes: launch.confinement.as_ref().map_or(0, |it| it.virtual_limit_bytes),
+            resident_limit_bytes: launch.confinement.as_ref().map_or(0, |it| it.resident_limit_bytes),
             nice,
             pty: step.pty.then(|| (bounded(step.pty_rows, 24), bounded(step.pty_columns, 80))),
             is_unbuffered: step.unbuffered,

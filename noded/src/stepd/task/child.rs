@@ -17,7 +17,7 @@ use nix::unistd::{ForkResult, Pid, chdir, fork, setpgid, setsid};
 
 use super::children;
 use super::enclosure::Enclosure;
-use super::exec::execute;
+use super::exec::{execute, lower_limit};
 use super::labels::Labels;
 use super::mpi_access::MpiAccess;
 use super::plugins::Plugins;
@@ -291,6 +291,7 @@ fn set_rlimits(context: &TaskContext<'_>) {
             let _ = setrlimit(resource, limit.soft.min(hard), hard);
         }
     }
+    lower_limit(Resource::RLIMIT_RSS, context.plan.resident_limit_bytes);
 }
 
 /// Enters the working directory. If that fails, it enters /tmp and returns a message for the user.

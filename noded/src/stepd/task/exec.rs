@@ -30,7 +30,7 @@ pub(super) fn execute(argv: &[String], env: &Environment, virtual_limit_bytes: u
         return Errno::EINVAL as i32;
     };
     // Not earlier: this copy of the supervisor may be larger than the limit, and could allocate nothing more.
-    limit_virtual_memory(virtual_limit_bytes);
+    lower_limit(Resource::RLIMIT_AS, virtual_limit_bytes);
     let execute = || -> io::Result<Infallible> { Ok(execve(&path_c, &arguments, &variables)?) };
     let Err(failure) = shortage::retry_blocking(shortage::EXEC_WAIT_MAX, execute);
     let errno = failure.raw_os_error().map_or(Errno::UnknownErrno, Errno::from_raw);
@@ -42,10 +42,11 @@ pub(super) fn execute(argv: &[String], env: &Environment, virtual_limit_bytes: u
     errno as i32
 }
 
-fn limit_virtual_memory(bytes: u64) {
-    if getrlimit(Resource::RLIMIT_AS).is_ok_and(|(_, hard)| (1..=hard).contains(&bytes)) {
+/// Sets the soft and the hard limit, unless `bytes` is 0 or above the hard limit.
+pub(super) fn lower_limit(resource: Resource, bytes: u64) {
+    if getrlimit(resource).is_ok_and(|(_, hard)| (1..=hard).contains(&bytes)) {
         // Lowering a limit cannot fail.
-        let _ = setrlimit(Resource::RLIMIT_AS, bytes, bytes);
+        let _ = setrlimit(resource, bytes, bytes);
     }
 }
 
