@@ -4,8 +4,8 @@
 /// Components of a heterogeneous job or step, as in Slurm.
 pub const COMPONENTS_MAX: u32 = 128;
 
-/// The variable with the number of components.
-pub const SIZE: &str = "SLURM_HET_SIZE";
+/// The variables with the number of components. Slurm still sets the older names with `PACK`.
+pub const SIZE: [&str; 2] = ["SLURM_HET_SIZE", "SLURM_PACK_SIZE"];
 
 const PROPAGATED: &str = "account acctg-freq begin chdir clusters comment deadline delay-boot dependency disable-status \
     distribution error exclude export export-file get-user-env hold ignore-pbs immediate input job-name \
@@ -29,9 +29,14 @@ pub fn suffix(offset: usize) -> String {
     format!("_HET_GROUP_{offset}")
 }
 
-/// The name of a job's variable for one component; `None`: components do not have it.
+/// The present and the older name of a variable for one component.
 #[must_use]
-pub fn variable(name: &str, offset: usize) -> Option<String> {
-    let short = name.strip_prefix("SLURM_")?;
-    COMMON.split(' ').all(|common| common != short).then(|| format!("{name}{}", suffix(offset)))
+pub fn names(name: &str, offset: usize) -> [String; 2] {
+    [format!("{name}{}", suffix(offset)), format!("{name}_PACK_GROUP_{offset}")]
+}
+
+/// Whether each component has a value of its own for this variable of a job.
+#[must_use]
+pub fn is_set_for_each(name: &str) -> bool {
+    name.strip_prefix("SLURM_").is_some_and(|short| COMMON.split(' ').all(|common| common != short))
 }

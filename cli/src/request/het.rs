@@ -103,12 +103,14 @@ pub(crate) fn name_each<T>(components: &[T], out: &mut Variables, name: impl Fn(
     if components.len() < 2 {
         return;
     }
-    out.set(het::SIZE, components.len().to_string());
+    for name in het::SIZE {
+        out.set(name, components.len().to_string());
+    }
     for (offset, component) in components.iter().enumerate() {
         let mut own = Variables::default();
         name(component, &mut own);
-        for (name, value) in own.iter() {
-            het::variable(name, offset).into_iter().for_each(|name| out.set(&name, value));
+        for (name, value) in own.iter().filter(|(name, _)| het::is_set_for_each(name)) {
+            set_for_component(out, name, offset, value);
         }
     }
 }
@@ -118,8 +120,14 @@ pub(crate) fn name_as_salloc(components: &[Granted], out: &mut Variables) {
     for (offset, one) in components.iter().enumerate().filter(|_| components.len() > 1) {
         let (id, count) = (one.job_id.to_string(), one.node_count().to_string());
         for (name, value) in [("SLURM_JOBID", &id), ("SLURM_NNODES", &count), ("SLURM_NODELIST", &one.info.nodes)] {
-            out.set(&format!("{name}{}", het::suffix(offset)), value.as_str());
+            set_for_component(out, name, offset, value);
         }
+    }
+}
+
+fn set_for_component(out: &mut Variables, name: &str, offset: usize, value: &str) {
+    for name in het::names(name, offset) {
+        out.set(&name, value);
     }
 }
 

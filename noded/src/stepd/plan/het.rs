@@ -30,7 +30,9 @@ fn add_component(env: &mut Environment, offset: usize, component: &ComponentFact
     let layout = Layout { node_count: facts.node_count, tasks_per_node: &facts.tasks, ..Layout::default() };
     let own =
         [job_variables::job(job, facts).for_tasks(), requested(&job.request, facts).variables(), layout.of_nodes()];
-    env.extend(own.into_iter().flatten().filter_map(|(name, value)| Some((het::variable(name, offset)?, value))));
+    for (name, value) in own.into_iter().flatten().filter(|(name, _)| het::is_set_for_each(name)) {
+        env.extend(het::names(name, offset).map(|name| (name, value.clone())));
+    }
 }
 
 fn add_whole_step(env: &mut Environment, spec: &StepSpec, all: &HetStep, position: u32, task_ids: &[u32]) {
