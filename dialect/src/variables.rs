@@ -3,9 +3,9 @@
 //! | program | variables |
 //! |---|---|
 //! | prolog and epilog | [`Job::for_hooks`], [`Node::identity`], [`gpus`] |
-//! | batch script | [`Job::for_tasks`], [`Node::variables`], [`topology`], [`Request::variables`], [`Layout::variables`], [`LAUNCHERS`], [`submission`], [`task`] |
+//! | batch script | [`Job::for_tasks`], [`Node::variables`], [`topology`], [`Request::variables`], [`Layout::variables`], [`launchers`], [`submission`], [`task`] |
 //! | task of srun | [`Job::for_tasks`], [`Node::variables`], [`topology`], [`Step::variables`], [`Layout::variables`], [`submission`], [`task`] |
-//! | shell of salloc | [`Job::for_tasks`], [`Request::variables`], [`Layout::of_nodes`], [`LAUNCHERS`], [`submission`] |
+//! | shell of salloc | [`Job::for_tasks`], [`Request::variables`], [`Layout::of_nodes`], [`launchers`], [`submission`] |
 //! | sbatch and srun, for what they send along | [`Request::variables`], [`submission`] |
 //!
 //! Sources: the sections on environment variables of sbatch(1), salloc(1) and srun(1), and the page "Prolog and Epilog Guide".
@@ -15,15 +15,25 @@ use crate::sluid::sluid;
 /// Name and value.
 pub type Variable = (&'static str, String);
 
-/// With these, `mpirun` starts its daemons with an `srun` that takes no resources. They do not replace the user's.
-pub const LAUNCHERS: [(&str, &str); 6] = [
-    ("HYDRA_BOOTSTRAP", "slurm"),
-    ("HYDRA_LAUNCHER_EXTRA_ARGS", "--external-launcher"),
-    ("I_MPI_HYDRA_BOOTSTRAP", "slurm"),
-    ("I_MPI_HYDRA_BOOTSTRAP_EXEC_EXTRA_ARGS", "--external-launcher"),
-    ("OMPI_MCA_plm_slurm_args", "--external-launcher"),
-    ("PRTE_MCA_plm_slurm_args", "--external-launcher"),
+/// The variable that chooses the launcher of MPICH or of Intel MPI, and the one with its arguments.
+const HYDRA: [(&str, &str); 2] = [
+    ("HYDRA_BOOTSTRAP", "HYDRA_LAUNCHER_EXTRA_ARGS"),
+    ("I_MPI_HYDRA_BOOTSTRAP", "I_MPI_HYDRA_BOOTSTRAP_EXEC_EXTRA_ARGS"),
 ];
+const EXTERNAL_LAUNCHER: &str = "--external-launcher";
+
+/// With these, `mpirun` starts its daemons with an `srun` that takes no resources. They do not replace the user's
+/// variables, which `of_user` looks up. Another launcher, such as ssh, would refuse the argument.
+pub fn launchers<'a>(of_user: impl Fn(&str) -> Option<&'a str>, disables_hydra: bool) -> Vec<Variable> {
+    let mut all = vec![("OMPI_MCA_plm_slurm_args", EXTERNAL_LAUNCHER), ("PRTE_MCA_plm_slurm_args", EXTERNAL_LAUNCHER)];
+    for (launcher, arguments) in HYDRA {
+        if of_user(launcher).map_or(!disables_hydra, |chosen| chosen == "slurm") {
+            all.extend([(launcher, "slurm"), (arguments, EXTERNAL_LAUNCHER)]);
+        }
+    }
+    all.retain(|(name, _)| of_user(name).is_none());
+    all.into_iter().map(|(name, value)| (name, value.to_owned())).collect()
+}
 
 /// A job without a time limit is said to end after 365 days, seconds.
 const NO_LIMIT_S: u32 = 365 * 24 * 3_600;

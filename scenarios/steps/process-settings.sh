@@ -19,6 +19,13 @@ expect "1536000 76800" "$(words cat out)" "a script and its step"
 run as alice srun -n2 --mem=100 sh -c 'sleep 60 | dd bs=100M count=1'
 expect_part "exceeded virtual memory limit" "$ERR" "two buffers that are never touched"
 
+# Hydra gets the arguments for srun only if that is its launcher.
+hydra() { as alice env "$@" salloc -Q srun env | grep ^HYDRA_ | sort | xargs; }
+expect HYDRA_BOOTSTRAP=ssh "$(hydra HYDRA_BOOTSTRAP=ssh)" "another launcher"
+set_keys MpiParams=disable_slurm_hydra_bootstrap
+expect "" "$(hydra)" "disable_slurm_hydra_bootstrap"
+expect "HYDRA_BOOTSTRAP=slurm HYDRA_LAUNCHER_EXTRA_ARGS=--external-launcher" "$(hydra HYDRA_BOOTSTRAP=slurm)" "the user's choice"
+
 # PropagatePrioProcess. The daemons have the nice value of this script, which may be too high already.
 own=$(nice)
 plus() { echo $((own + $1 > 19 ? 19 : own + $1)); }

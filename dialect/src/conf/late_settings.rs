@@ -4,9 +4,9 @@
 
 use super::extensions::{self, Extension};
 use super::parameters::{
-    ALLOW_ZERO_LICENSES, BLOCK_AS_NODE_RANK, EXTRA_CONSTRAINTS, GPU_FAULTS, IGNORE_CONSTRAINT_VALIDATION,
-    IGNORE_PREFER_VALIDATION, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END, REQUEUE_ON_RESUME_FAILURE, SPEC_CORES_FIRST,
-    SUSPECT_NODES, SWITCH_AS_NODE_RANK, USER_RESERVATION_DELETE,
+    ALLOW_ZERO_LICENSES, BLOCK_AS_NODE_RANK, DISABLE_HYDRA, EXTRA_CONSTRAINTS, GPU_FAULTS,
+    IGNORE_CONSTRAINT_VALIDATION, IGNORE_PREFER_VALIDATION, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END,
+    REQUEUE_ON_RESUME_FAILURE, SPEC_CORES_FIRST, SUSPECT_NODES, SWITCH_AS_NODE_RANK, USER_RESERVATION_DELETE,
 };
 use super::{Config, OciConf};
 
@@ -83,6 +83,7 @@ const ALL: &[LateSetting] = &[
     key("PrologFlags=ForceRequeueOnFail", 12, |config| config.scripts.prolog_flags.force_requeue_on_fail),
     key("user_resv_delete", 12, |config| config.has_word(&USER_RESERVATION_DELETE)),
     key("ENFORCE_BINDING_GRES", 12, Config::enforces_gres_binding),
+    key("disable_slurm_hydra_bootstrap", 12, |config| config.has_word(&DISABLE_HYDRA)).at_once(),
     key("UsePAM", 12, |config| is_on(config, "UsePAM")).at_once(),
     key("VSizeFactor", 12, |config| is_on(config, "VSizeFactor")).at_once(),
     key("PropagatePrioProcess", 12, |config| is_on(config, "PropagatePrioProcess")).at_once(),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 
+use muster_dialect::conf::parameters::DISABLE_HYDRA;
 use muster_dialect::conf::{Config, NodeConf, OciConf, Value};
 use muster_proto::durable::{NodeAllocation, StepNode};
 use tracing::{error, warn};
@@ -36,6 +37,7 @@ pub struct ConfinementRules {
     nice_rule: NiceRule,
     suspend_grace_s: u32,
     signals_children: bool,
+    disables_hydra: bool,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
     /// The kernel's numbers of the threads to which tasks can be bound.
@@ -83,6 +85,7 @@ impl ConfinementRules {
                 .and_then(|it| it.parse().ok())
                 .unwrap_or(0),
             signals_children: config.cgroup.settings.get("SignalChildrenProcesses") == Some(&Value::Bool(true)),
+            disables_hydra: config.has_word(&DISABLE_HYDRA),
             supervisor_variable,
         }
     }
@@ -143,6 +146,7 @@ impl ConfinementRules {
             suspend_grace_s: self.suspend_grace_s,
             signals_children: self.signals_children,
             resident_limit_bytes: limit_bytes,
+            disables_hydra: self.disables_hydra,
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }

@@ -49,6 +49,9 @@ pub struct Confinement {
     /// The step's memory, which tasks see as `RLIMIT_RSS`; 0: the site does not allocate memory.
     #[prost(uint64, tag = "14006")]
     pub resident_limit_bytes: u64,
+    /// `disable_slurm_hydra_bootstrap`.
+    #[prost(bool, tag = "14007")]
+    pub disables_hydra: bool,
 }
 
 /// What counts as the memory of a process (`JobAcctGatherParams`).

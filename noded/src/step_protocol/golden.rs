@@ -86,6 +86,7 @@ fn confinement() -> Vec<Sample> {
             suspend_grace_s: 4,
             signals_children: true,
             resident_limit_bytes: 6,
+            disables_hydra: true,
         }),
         Sample::of(&Cgroups {
             hierarchies,

@@ -3,7 +3,8 @@
 mod hold;
 mod program;
 
-use muster_dialect::variables::LAUNCHERS;
+use muster_dialect::conf::parameters::DISABLE_HYDRA;
+use muster_dialect::variables::launchers;
 use muster_fields::request::SALLOC;
 use muster_proto::durable::JobKind;
 
@@ -106,7 +107,7 @@ async fn allocate(
         client.immediate_s = client.immediate_s.or(further.immediate_s);
     }
     let mut environment = mine.clone();
-    for (name, value) in LAUNCHERS.into_iter().filter(|(name, _)| mine.get(name).is_none()) {
+    for (name, value) in launchers(|name| mine.get(name), site.config.has_word(&DISABLE_HYDRA)) {
         environment.set(name, value);
     }
     draft.name_allocation(&mut environment);

@@ -131,7 +131,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("MetricsType", Plugin("metrics", &["openmetrics"]), ""),
     acted("MinJobAge", Number(U32), "300"),
     acted("MpiDefault", Text, "none"),
-    acted_words("MpiParams", Options(words::MPI), "", &["ports"]),
+    acted_words("MpiParams", Options(words::MPI), "", &["disable_slurm_hydra_bootstrap", "ports"]),
     acted("NamespaceType", Plugin("namespace", &["none", "linux", "tmpfs"]), ""),
     acted_words("NodeFeaturesPlugins", Plugins("node_features", &["helpers", "knl_cray", "knl_generic"]), "", &["helpers"]),
     acted("OverTimeLimit", Number(U16), "0"),

@@ -61,7 +61,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("MaxCPUsPerSocket", Differs("jobs of the partition may take all CPUs of a socket")),
     ("MCSPlugin", Differs("jobs with different labels share nodes")),
     ("MountSpoolDir", Differs("a container does not see the files of its task")),
-    ("MpiParams=disable_slurm_hydra_bootstrap", Differs("jobs get the variables that let Hydra start through `srun`")),
     ("NodeFeaturesPlugins=*", Differs("only `helpers.conf` changes features")),
     ("PowerAction Location Program", Differs("only `SuspendProgram`, `ResumeProgram` and `RebootProgram` run")),
     ("PrioritySiteFactorPlugin", Differs("site factors come only from `scontrol update`")),

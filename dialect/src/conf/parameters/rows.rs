@@ -40,6 +40,8 @@ pub const IDLE_GPU_WARN: Word = word("SlurmctldParameters", "muster_idle_gpu_war
 #[rustfmt::skip]
 pub const IDLE_GPU_END: Word = word("SlurmctldParameters", "muster_idle_gpu_end", Number(1, 31_536_000), "", "The job is cancelled if its GPUs stay idle for so many seconds after the warning of `muster_idle_gpu_warn`.");
 #[rustfmt::skip]
+pub const DISABLE_HYDRA: Word = word("MpiParams", "disable_slurm_hydra_bootstrap", Flag, "", "Jobs do not get the variables that let `mpirun` of MPICH and Intel MPI start through `srun`, unless they choose the launcher `slurm`.");
+#[rustfmt::skip]
 pub const DISABLE_GPU_ACCT: Word = word("JobAcctGatherParams", "DisableGPUAcct", Flag, "", "The utilization and memory of GPUs are not measured.");
 #[rustfmt::skip]
 pub const SUSPECT_NODES: Word = word("SlurmctldParameters", "muster_suspect_nodes", Flag, "", "A node is drained if jobs of several users fail there at once, and succeed elsewhere.");
@@ -126,6 +128,7 @@ pub const ALL: &[Word] = &[
     word("LaunchParameters", "test_exec", Flag, "", "`srun` checks on its own host that the program can be run."),
     word("LaunchParameters", "ulimit_pam_adopt", Flag, "", "An adopted login gets the job's memory as its limit of resident memory."),
     word("LaunchParameters", "use_interactive_step", Flag, "", "`salloc` starts its shell on a node of the job."),
+    DISABLE_HYDRA,
     word("MpiParams", "ports", PortRange, "", "The ports that steps can reserve.").if_wrong(Some("it is used as it is")),
     word("PreemptParameters", "min_exempt_priority", COUNT, "", "Only jobs with a lower priority are preempted."),
     word("PreemptParameters", "reclaim_licenses", Flag, "", "Jobs may be preempted for their licenses."),

@@ -49,7 +49,9 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     set_all(&mut env, variables::topology(&facts.switches, &facts.block, &launch.node_name));
     StepGpus::of(launch, order).name_all(&mut env);
     add_all(&mut env, variables::submission(&job.exec.work_dir, &job.alloc_host));
-    variables::LAUNCHERS.into_iter().for_each(|(name, value)| add(&mut env, name, value));
+    let disables_hydra = launch.confinement.as_ref().is_some_and(|it| it.disables_hydra);
+    let launchers = variables::launchers(|name| env.get(name).map(String::as_str), disables_hydra);
+    set_all(&mut env, launchers);
     set(&mut env, "SLURM_OOM_KILL_STEP", u8::from(ends_on_oom(order)).to_string());
     if is_batch {
         add_batch(&mut env, launch, &job, &facts, task_ids);
