@@ -49,14 +49,15 @@ impl Job {
 }
 
 impl Cluster {
-    /// The number of nodes that were set to FAIL within `FenceWindow`.
+    /// The number of nodes that were set to FAIL within `FenceWindow`. A resumed node still counts: after a false alarm
+    /// the nodes are resumed one after the other, and the last ones would look like single faults.
     pub fn count_failing_nodes(&self, now_ms: u64) -> usize {
         let window_ms = self.fence_window_ms();
         let is_recent = |node: &Node| {
             let mut faults = node.faults().iter().filter(|it| matches!(it.kind(), FaultKind::Failing | FaultKind::Gpu));
             faults.any(|fault| fault.at_ms.abs_diff(now_ms) < window_ms)
         };
-        self.nodes.iter().filter(|node| node.row.fail && is_recent(node)).count()
+        self.nodes.iter().filter(|node| is_recent(node)).count()
     }
 
     /// Whether a job that still has its last attempt may leave it, and may have other jobs preempted for its next one.

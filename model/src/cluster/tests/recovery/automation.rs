@@ -232,6 +232,20 @@ fn when_many_nodes_fail_at_once_jobs_move_only_after_the_window() {
 }
 
 #[test]
+fn no_job_moves_while_many_failing_nodes_are_resumed_one_after_the_other() {
+    let mut site = Site::new("");
+    let sluid = site.start(resuming(1));
+    for node in 0..4 {
+        site.set_state(node, "FAIL");
+    }
+    for node in (0..4).rev() {
+        site.set_state(node, "RESUME");
+        site.schedule();
+        assert_eq!(site.nodes_of(sluid), [0]);
+    }
+}
+
+#[test]
 fn a_frozen_attempt_gets_its_time_back_once_and_is_never_thawed_after_its_node_was_lost() {
     let mut site = Site::new("");
     let sluid = site.start(plain(2));
