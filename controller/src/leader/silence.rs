@@ -16,6 +16,7 @@ use muster_proto::wire::knocked::Answer;
 use tokio::time::sleep;
 
 use super::late_nodes::late_nodes;
+use super::liveness::since_pause;
 use super::term::Term;
 use crate::node_sessions::{NodeLink, heartbeat_ms};
 
@@ -132,6 +133,11 @@ async fn examine(term: &Term, suspect: Suspect, alike: usize, limits: Limits) ->
         return Finding::Spared;
     }
     if !is_host_silent(term, &suspect, limits).await {
+        return Finding::Open;
+    }
+    let now_ms = term.member.now_ms();
+    if term.member.local.read(|cluster| since_pause(cluster, now_ms)) < limits.beat * MISSED_BEATS {
+        // Heartbeats that were missed during a pause do not count.
         return Finding::Open;
     }
     if !term.decide(suspicion(count_late(term))).await.acts() {

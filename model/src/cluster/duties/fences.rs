@@ -65,11 +65,20 @@ impl Cluster {
 
     /// The earliest time of the next call.
     pub(crate) fn fence_begins_ms(&self, row: &FenceRow) -> u64 {
-        let delay_ms = self.fence_conf().map_or(0, |conf| u64::from(conf.delay_s) * 1_000);
-        let after_delay = if row.started_ms == 0 && !row.by_operator { row.requested_ms + delay_ms } else { 0 };
+        let after_delay = if row.started_ms == 0 && !row.by_operator { self.fence_delay_ends_ms(row) } else { 0 };
         // The leader that made the last call may be gone, while its agents are still working.
         let after_call = if row.calling { calls_over_ms(row) } else { 0 };
         row.next_ms.max(after_delay).max(after_call)
+    }
+
+    /// A node that was lost before the end of a pause gets new time to return, at least as much as after a storm.
+    fn fence_delay_ends_ms(&self, row: &FenceRow) -> u64 {
+        let Some(conf) = self.fence_conf() else { return row.requested_ms };
+        let automation = self.automation();
+        if !automation.is_paused && automation.changed_ms > row.requested_ms {
+            return automation.changed_ms + u64::from(conf.delay_s.max(conf.retry_s)) * 1_000;
+        }
+        row.requested_ms + u64::from(conf.delay_s) * 1_000
     }
 
     /// The node is lost, has resources that wait for proof, can be fenced, and no operator has cancelled its fence.

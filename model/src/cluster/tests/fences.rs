@@ -1,8 +1,9 @@
 //! Fencing, command by command (docs/reference/states.md, Fence).
 
+use muster_proto::durable::set_automation::Change;
 use muster_proto::durable::{
     ApplyConfig, BeginFenceCall, CancelFence, CloseFence, ConfigFile, ConfirmNodeDead, EndFenceCall, FenceState,
-    KnownAttempt, NodeBase, NodePhase, RequestFence, ReturnNode, command::Body,
+    KnownAttempt, NodeBase, NodePhase, RequestFence, ReturnNode, SetAutomation, command::Body,
 };
 
 use crate::cluster::testing::*;
@@ -236,6 +237,21 @@ fn more_nodes_lost_at_once_than_the_storm_guard_allows_are_not_fenced_by_themsel
         FenceState::Confirmed,
         "unless they insist"
     );
+}
+
+#[test]
+fn a_lost_node_gets_time_to_return_after_a_pause() {
+    let (mut scene, _) = lost();
+    scene.raise_level();
+    for change in [Change::Pause(String::new()), Change::Resume(true)] {
+        scene.client(0, Body::SetAutomation(SetAutomation { change: Some(change) }));
+        scene.later(59_000);
+    }
+    work(&mut scene, Some(true));
+    assert_eq!(state(&scene, 1), FenceState::Requested);
+    scene.later(1_000);
+    work(&mut scene, Some(true));
+    assert_eq!(state(&scene, 1), FenceState::Confirmed);
 }
 
 #[test]
