@@ -19,6 +19,9 @@ use crate::cluster::tables::step::{has, living_on, with};
 
 const NO_SUCH_STEP: &str = "no such step on this node";
 
+/// Attempts of a job that SPANK or PAM refuses. With the default delay of a requeue, they outlast ten minutes.
+const PLUGIN_ATTEMPTS_MAX: u32 = 6;
+
 impl Cluster {
     pub(crate) fn record_step_started(&mut self, report: &RecordStepStarted) -> ReportResult {
         self.find_reported(report.sluid, report.attempt, report.node, report.epoch)?;
@@ -109,7 +112,8 @@ impl Cluster {
         self.note_launch_error(report.sluid, report.node, &report.exit.error);
         if !report.exit.drain_reason.is_empty() {
             let is_plugin = self.has(Feature::Spank) && report.exit.drain_reason == PLUGIN_FAILED;
-            self.end_unlaunched(&job, report.node, status, job.may_requeue(), !is_plugin);
+            let may_hold = !is_plugin || self.keeps_failing_in_plugin(report);
+            self.end_unlaunched(&job, report.node, status, job.may_requeue(), may_hold);
             return;
         }
         let cause = match () {
@@ -123,6 +127,12 @@ impl Cluster {
         }
         let at_ms = self.late_end_ms(&job, report);
         self.end_work(report.sluid, Ending { wait_status: status, at_ms, ..Ending::of(cause) });
+    }
+
+    /// If the node stays in service, only a hold keeps the job from failing there for ever.
+    fn keeps_failing_in_plugin(&self, report: &RecordStepExit) -> bool {
+        let is_in_service = self.nodes.get(report.node).is_some_and(|node| !node.row.drain);
+        self.has(Feature::AutomaticActions) && is_in_service && report.attempt >= PLUGIN_ATTEMPTS_MAX
     }
 
     /// When the main step ended, if its node had no session then. Otherwise the cluster's clock is better than the node's.

@@ -127,6 +127,21 @@ fn a_node_that_fails_one_launch_after_another_is_drained_beyond_the_bound_but_ne
 }
 
 #[test]
+fn a_job_that_a_plugin_refuses_on_every_node_is_held_after_six_attempts() {
+    let mut site = Site::new("");
+    let sluid = site.start(plain(1));
+    for _ in 0..6 {
+        let node = site.nodes_of(sluid)[0];
+        site.scene.not_started(sluid, node, BATCH, PLUGIN_FAILED);
+        site.release(sluid, &[node]);
+        site.scene.later(180_000);
+        site.schedule();
+    }
+    assert!(site.scene.job(sluid).is_held(), "the job would start again");
+    assert_eq!(site.drained().len(), 3);
+}
+
+#[test]
 fn a_move_is_called_off_after_its_signal_if_the_node_is_resumed_or_the_rules_are_paused() {
     for is_paused in [false, true] {
         let mut site = Site::new("");
