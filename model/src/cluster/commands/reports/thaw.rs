@@ -32,7 +32,9 @@ impl Cluster {
         // A node that reports later may have been frozen earlier.
         let credited_s = if attempt.asked_limit_s == 0 { 0 } else { limit_s.saturating_sub(attempt.asked_limit_s) };
         let running_ms = self.now_ms().saturating_sub(attempt.start_ms.max(attempt.resumed_ms));
-        let lacking_ms = frozen_ms.min(running_ms).saturating_sub(u64::from(credited_s) * 1_000);
+        let uncredited_ms = frozen_ms.min(running_ms).saturating_sub(u64::from(credited_s) * 1_000);
+        // If `--time-min` or a deadline has shortened the limit, it does not show what was credited.
+        let lacking_ms = if limit_s < attempt.asked_limit_s { 0 } else { uncredited_ms };
         let new_ms = self.now_ms().saturating_sub(from_ms);
         let until_ms = from_ms + new_ms.next_multiple_of(MINUTE_MS);
         let credit_ms = new_ms.max(lacking_ms).div_ceil(MINUTE_MS).saturating_mul(MINUTE_MS);

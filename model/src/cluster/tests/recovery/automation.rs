@@ -176,6 +176,24 @@ fn a_longer_freeze_counts_although_another_node_has_reported_first() {
 }
 
 #[test]
+fn a_shortened_time_limit_gets_a_freeze_back_once_for_all_nodes() {
+    let mut site = Site::new("");
+    let deadline_ms = site.scene.now_ms + 3_600_000;
+    let sluid = site.start(changed(plain(3), |spec| {
+        spec.timing.time_min_s = 60;
+        spec.timing.deadline_ms = deadline_ms;
+    }));
+    let shortened_s = site.scene.job(sluid).time_limit_s().unwrap();
+    assert!(shortened_s <= 3_600);
+    site.scene.later(600_000);
+    for node in 0..3 {
+        let epoch = site.scene.cluster.nodes.get(node).unwrap().row.epoch;
+        site.scene.lead(Body::ThawAttempt(ThawAttempt { sluid, attempt: 1, node, epoch, frozen_ms: 170_000 }));
+    }
+    assert_eq!(site.scene.job(sluid).time_limit_s(), Some(shortened_s + 180));
+}
+
+#[test]
 fn a_job_that_has_never_run_for_long_gives_its_nodes_up_in_long_pauses() {
     for (first_run_ms, state) in [(0, "RUNNING"), (3_600_000, "PENDING")] {
         let mut site = Site::new("");
