@@ -7,12 +7,12 @@ use std::io;
 use std::time::Duration;
 
 use futures::stream::{self, StreamExt};
-use muster_model::cluster::Feature;
+use muster_model::cluster::{Feature, PORT_UNREACHABLE};
 use muster_proto::durable::{AutomaticRule, RecordNodeHealth, Suspicion, command};
 use tokio::time::{Instant, sleep};
 
 use super::term::Term;
-use crate::node_sessions::{PORT_UNREACHABLE, is_drained_for_port};
+use crate::node_sessions::is_drained_for_port;
 
 /// Pause between two rounds. A port that has failed is probed in each.
 const ROUND_PAUSE: Duration = Duration::from_secs(10);

@@ -14,7 +14,7 @@ mod quiet_times;
 mod refusal;
 mod sessions;
 
-pub(crate) use closed_port::{PORT_UNREACHABLE, is_drained_for_port};
+pub(crate) use closed_port::is_drained_for_port;
 pub(crate) use config_hash::ConfigHash;
 pub(crate) use greetings::Greetings;
 pub(crate) use heartbeats::NodeHeartbeats;

@@ -51,7 +51,7 @@ pub use commands::job::cancel::TARGETS_MAX;
 pub use commands::job::cancel_by_ids::CancelPlan;
 pub use commands::job::filtered::{job_needs_privilege, update_needs_privilege};
 pub use commands::job::selection::conditions_of;
-pub use commands::node::health::{HEALTH_CHECK, PLUGIN_FAILED, REFUSED};
+pub use commands::node::health::{HEALTH_CHECK, PLUGIN_FAILED, PORT_UNREACHABLE, REFUSED};
 pub use commands::node::proof::{Leases, Provable, Unvouched};
 pub use commands::plan::commit::{PLACEMENTS_MAX, PREEMPTS_MAX, WAITING_JOBS_MAX};
 pub use commands::plan::moves::MOVES_MAX;

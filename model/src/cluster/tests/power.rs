@@ -153,6 +153,18 @@ fn a_node_that_was_refused_before_it_slept_can_be_woken_by_a_job() {
 }
 
 #[test]
+fn a_node_whose_port_was_closed_before_it_slept_can_be_woken_by_a_job() {
+    let mut scene = site("");
+    scene.raise_level();
+    let (epoch, problem) = (node(&scene, 0).row.epoch, format!("{PORT_UNREACHABLE}timed out"));
+    scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node: 0, epoch, problem, ..RecordNodeHealth::default() }));
+    assert!(!node(&scene, 0).is_usable());
+    calls_after(&mut scene, 100);
+    advance(&mut scene, 30);
+    assert!(node(&scene, 0).is_usable());
+}
+
+#[test]
 fn a_job_that_is_cancelled_in_time_wakes_no_node() {
     let mut scene = asleep("");
     let sluid = waiting_on(&mut scene, 0);

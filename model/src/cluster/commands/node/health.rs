@@ -9,6 +9,8 @@ use crate::cluster::tables::cluster::Cluster;
 pub const HEALTH_CHECK: &str = " (health check)";
 /// Beginning of the problem of a node whose registration is refused.
 pub const REFUSED: &str = "Refused: ";
+/// Beginning of the problem of a node whose port the leader cannot reach.
+pub const PORT_UNREACHABLE: &str = "Port unreachable: ";
 /// The reason after the init of a SPANK plug-in has failed. As in Slurm, the job is not held.
 pub const PLUGIN_FAILED: &str = "batch job complete failure";
 /// Longest problem text, characters: enough for a path and a system error.

@@ -17,7 +17,7 @@ use muster_proto::durable::{
 };
 
 use crate::cluster::command_result::{CommandResult, Refusal, done};
-use crate::cluster::commands::node::health::REFUSED;
+use crate::cluster::commands::node::health::{PORT_UNREACHABLE, REFUSED};
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::forget_reboot;
 use crate::cluster::tables::changes::Event;
@@ -81,6 +81,10 @@ impl Cluster {
         });
         // Only a heartbeat would lift this drain, and a drained node gets no job that wakes it.
         self.lift_drain(index, |cause| cause.starts_with(REFUSED));
+        if self.has(Feature::AutomaticActions) {
+            // The leader probes only nodes that are awake.
+            self.lift_drain(index, |cause| cause.starts_with(PORT_UNREACHABLE));
+        }
         // After `EndAdoption`, a node that sleeps owes no report.
         if !self.awaits_nodes() {
             self.note_reported(index);
