@@ -1,7 +1,7 @@
 //! Applies the configuration in force to nodes and partitions. Derived, never stored.
 
 use muster_dialect::conf::parameters::SPEC_CORES_FIRST;
-use muster_dialect::conf::{AccountingEnforce, FenceConf, NodePlaces};
+use muster_dialect::conf::{AccountingEnforce, FenceConf, NodeConf, NodePlaces};
 use muster_dialect::errno::SlurmError;
 use std::collections::BTreeMap;
 
@@ -24,16 +24,18 @@ impl Cluster {
     }
 
     pub(crate) fn node_lines(&self) -> BTreeMap<String, NodeLine> {
-        let mut lines = BTreeMap::new();
-        let Some(in_force) = &self.in_force else { return lines };
-        let takes_first = in_force.conf.has_word(&SPEC_CORES_FIRST);
-        for (mut line, conf) in in_force.node_lines().zip(&in_force.conf.nodes) {
-            if self.has(Feature::CpuSpecList) {
-                line.name_spec_cores(conf, takes_first);
-            }
-            lines.insert(line.name.clone(), line);
+        let nodes = self.in_force.iter().flat_map(|in_force| &in_force.conf.nodes);
+        nodes.map(|conf| (conf.name.clone(), self.node_line_of(conf))).collect()
+    }
+
+    /// The line of a node of the configuration in force, at the cluster's feature level.
+    pub(crate) fn node_line_of(&self, conf: &NodeConf) -> NodeLine {
+        let mut line = NodeLine::of(conf);
+        if self.has(Feature::CpuSpecList) {
+            let takes_first = self.config().is_some_and(|it| it.conf.has_word(&SPEC_CORES_FIRST));
+            line.name_spec_cores(conf, takes_first);
         }
-        lines
+        line
     }
 
     /// Gives each node its line of the configuration in force.

@@ -62,6 +62,17 @@ fn members(cluster: &Cluster) -> Vec<u32> {
 }
 
 #[test]
+fn a_new_node_keeps_the_same_cores_for_the_system_after_a_restart() {
+    let mut scene = scene();
+    configure(&mut scene, "SchedulerParameters=spec_cores_first\n").unwrap();
+    create(&mut scene, &format!("NodeName=n5 {HARDWARE} CoreSpecCount=1 State=FUTURE")).unwrap();
+    for cluster in [&scene.cluster, &scene.reloaded()] {
+        let cores = cluster.nodes.by_name("n5").unwrap().total_for_jobs().core_set();
+        assert_eq!(Vec::from_iter(cores.iter()), [1, 2, 3]);
+    }
+}
+
+#[test]
 fn a_lost_node_is_deleted_only_after_proof() {
     let mut scene = scene();
     scene.run(batch(), &[(2, 1)]);

@@ -206,7 +206,8 @@ impl Cluster {
         let conf = &mut Arc::make_mut(self.in_force.as_mut().ok_or(errno::ESLURM_DISABLED)?).conf;
         conf.change_nodes(&names, new.iter().map(|(node, _)| node.clone()).collect())
             .map_err(|why| misfit(vec![why]))?;
-        Ok(conf.nodes[conf.nodes.len() - new.len()..].iter().map(NodeLine::of).collect())
+        let nodes = &self.config().ok_or(errno::ESLURM_DISABLED)?.conf.nodes;
+        Ok(nodes[nodes.len() - new.len()..].iter().map(|node| self.node_line_of(node)).collect())
     }
 
     fn parse_in_force(&self, deleted: &BTreeSet<u32>, new: &[(NodeConf, NodeKeys)]) -> Result<InForce, Refusal> {
