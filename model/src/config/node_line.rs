@@ -6,7 +6,7 @@ use muster_dialect::conf::{ConfiguredState, NodeConf, NodeGres, PowerTimes};
 use muster_proto::durable::GresFound;
 
 use crate::config::devices;
-use crate::resources::{BitSet, NodeTotal};
+use crate::resources::{BitSet, GresKind, NodeTotal};
 
 /// Cores of one node: the length of a bitmap.
 pub(crate) const CORES_MAX: u32 = 65_536;
@@ -67,9 +67,9 @@ impl NodeLine {
         NodeTotal { gres: devices::pools(&self.gres, &[]), wiring: None, ..total }
     }
 
-    /// Gives `total` the GRES with `no_consume`.
-    pub(crate) fn with_uncounted_gres(&self, total: NodeTotal, found: &[GresFound]) -> NodeTotal {
-        NodeTotal { uncounted_gres: devices::uncounted(&self.gres, found), ..total }
+    /// The GRES with `no_consume` that jobs can ask for.
+    pub(crate) fn uncounted_gres(&self, found: &[GresFound]) -> BTreeMap<GresKind, u64> {
+        devices::uncounted(&self.gres, found)
     }
 
     /// Slurm's reason if the node has fewer devices than configured.

@@ -228,7 +228,7 @@ impl Cluster {
                 total = node.line.with_configured_devices(total);
             }
             if self.has(Feature::UncountedGres) {
-                total = node.line.with_uncounted_gres(total, node.found_gres());
+                total.uncounted_gres = node.line.uncounted_gres(node.found_gres());
             }
             (
                 InventoryNode { index, name, node_type: 0, weight },

@@ -261,13 +261,16 @@ impl Cluster {
         let conditions = triggers::conditions(node);
         let (devices, counts) = (node.found_gres().to_vec(), node.row.gres_counts.clone());
         change(&mut node.row);
-        let total = (devices != node.found_gres() || counts != node.row.gres_counts).then(|| node.line.total.clone());
-        if total.is_some() {
+        let mut has_other_devices = false;
+        if devices != node.found_gres() || counts != node.row.gres_counts {
+            let old = node.line.clone();
             node.take_devices();
+            has_other_devices =
+                old != node.line || old.uncounted_gres(&devices) != node.line.uncounted_gres(node.found_gres());
         }
         // The inventory has the configured devices of a node while it awaits them.
         let is_new_wait = was_drained != node.row.drain && node.line.missing_devices().is_some();
-        if is_new_wait || before != of_site(&node.row) || total.is_some_and(|total| total != node.line.total) {
+        if is_new_wait || has_other_devices || before != of_site(&node.row) {
             self.forget_inventory();
         }
         self.note_node_change(index);

@@ -1,7 +1,8 @@
 //! Nodes register, fail and return.
 
 use muster_proto::durable::{
-    ApplyConfig, ConfirmNodeDead, NodeBase, RecordNodeHealth, ReturnNode, SuspectNode, UpdateNode, command::Body,
+    ApplyConfig, ConfirmNodeDead, Device, GresFound, NodeBase, RecordNodeHealth, ReturnNode, SuspectNode, UpdateNode,
+    command::Body,
 };
 
 use crate::cluster::testing::*;
@@ -83,7 +84,7 @@ fn a_problem_that_replaces_another_leaves_the_node_drained() {
 fn a_job_can_wait_for_the_devices_that_a_drained_node_lacks() {
     let mut scene = Scene::up();
     let mut short = registration(0, "boot-1", 1, Vec::new());
-    let found = muster_proto::durable::GresFound { name: "gpu".to_owned(), count: 1, ..Default::default() };
+    let found = GresFound { name: "gpu".to_owned(), count: 1, ..Default::default() };
     short.hardware.as_mut().unwrap().gres = vec![found];
     scene.node(Body::RegisterNode(short));
     let gpus = |scene: &Scene| scene.cluster.inventory().total.gres.values().sum::<u64>();
@@ -95,6 +96,29 @@ fn a_job_can_wait_for_the_devices_that_a_drained_node_lacks() {
         Body::UpdateNode(UpdateNode { names: "n1".into(), state: "RESUME".into(), ..UpdateNode::default() }),
     );
     assert_eq!(gpus(&scene), 3, "after an operator has resumed it");
+}
+
+#[test]
+fn the_inventory_has_the_same_devices_after_a_restart() {
+    let conf = CONF.replace("GresTypes=gpu", "GresTypes=gpu,nic");
+    let mut scene = Scene::up_with(&conf.replace("Features=slow", "Gres=nic:no_consume:1"));
+    scene.raise_level();
+    let report = |scene: &mut Scene, index: u32, name: &str, devices: Vec<Device>| {
+        let mut command = registration(index, "boot-1", 1, Vec::new());
+        let found = GresFound { name: name.to_owned(), count: 1, devices, ..GresFound::default() };
+        command.hardware.as_mut().unwrap().gres = vec![found];
+        assert!(matches!(scene.node(Body::RegisterNode(command)), Outcome::Done(_)));
+    };
+    let compare = |scene: &Scene, when: &str| {
+        assert_eq!(scene.cluster.inventory().node_types, scene.reloaded().inventory().node_types, "{when}");
+    };
+    report(&mut scene, 0, "gpu", Vec::new());
+    compare(&scene, "a node lacks a device");
+    let lower = UpdateNode { names: "n1".into(), gres: Some("gpu:1".into()), ..UpdateNode::default() };
+    assert!(matches!(scene.client(0, Body::UpdateNode(lower)), Outcome::Done(_)));
+    compare(&scene, "an operator has lowered the count to what the node has");
+    report(&mut scene, 2, "nic", vec![Device::default()]);
+    compare(&scene, "a GRES with no_consume turns out to have a file");
 }
 
 #[test]
