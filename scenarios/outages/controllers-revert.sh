@@ -5,7 +5,11 @@
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/outages.sh"
-start_site plain
+write_site_files() {
+  printf '#!/bin/sh\necho on >>%s/primary\n' "$RECORDS" >"$BIN/on"
+  chmod 755 "$BIN/on"
+}
+start_site plain SlurmctldPrimaryOnProg=/run/scenario/bin/on
 
 BEHIND='cannot serve: the controllers are behind their nodes'
 WAIT="until [ -e $WORK/end ]; do sleep 0.2; done"
@@ -13,6 +17,7 @@ revert() {
   kill_daemons "${CONTROLLERS[@]}"
   rm -r "$DIR/state"
   cp -a "$DIR/image" "$DIR/state"
+  : >"$RECORDS/primary"
   start_again "${CONTROLLERS[@]}"
 }
 
@@ -39,6 +44,7 @@ expect_match "1 .*behind their nodes.*" "$RC $OUT" "muster doctor"
 kill_leader
 await 30 "*c1 $BEHIND*c2 $BEHIND*c3 $BEHIND*" muster status
 expect '' "$(grep -x '[0-9]*' next-id)" "an id from the outdated state"
+expect '' "$(cat "$RECORDS/primary")" "runs of SlurmctldPrimaryOnProg with the outdated state"
 
 # The way on.
 advised 'FAILED controllers .*behind their nodes' 'leave the nodes running, and follow docs/operating/backup.md'

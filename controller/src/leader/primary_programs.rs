@@ -10,6 +10,7 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use crate::context::{ControllerContext, ReplicaContext};
+use crate::services::health::StateStatus;
 use crate::services::program::ProgramKind;
 
 /// Longest run of one program. A controller that stops may wait for both, and systemd gives it 90 seconds.
@@ -30,6 +31,7 @@ pub(crate) async fn follow_leadership(controller: Arc<ControllerContext>, mut st
             biased;
             _ = stop.wait_for(|stops| *stops) => {}
             () = until_deposed(&member) => {}
+            () = controller.health.state_check.until_outdated() => {}
         }
         controller.run_program_of(ProgramKind::PrimaryOff, &[], RUN_MAX).await;
     }
@@ -43,8 +45,10 @@ async fn until_leading(controller: &ControllerContext) -> Arc<ReplicaContext> {
             // The replica has stopped.
             return std::future::pending().await;
         }
-        // Only then does the state have the version in force, which names the programs.
-        if member.local.replica.read_index().await.is_ok() && member.leads() {
+        // A leader that the nodes do not follow must not take the site's address from the one that they follow.
+        let is_current = controller.health.state_check.result().await == StateStatus::Current;
+        // Only after the read does the state have the version in force, which names the programs.
+        if is_current && member.local.replica.read_index().await.is_ok() && member.leads() {
             return member;
         }
         tokio::time::sleep(controller.settings.timers.look_again).await;
