@@ -42,7 +42,7 @@ pub(super) fn find(
             variables: gpu.variables,
             shares: 0,
         };
-        (0..).zip(gpus).map(device).collect()
+        (0..).zip(gpus).filter(|(_, gpu)| !gpu.is_missing).map(device).collect()
     });
     let named = lines.iter().filter_map(|line| line.name.as_deref());
     let names: BTreeSet<&str> = named.chain(detected.is_some().then_some(GPU)).collect();

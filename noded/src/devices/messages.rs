@@ -43,6 +43,9 @@ pub(super) struct Detected {
     pub(super) uuid: String,
     /// Empty for a whole GPU.
     pub(super) mig_uuid: String,
+    /// Only an earlier detection has found it. It stays in the list, so that the later GPUs keep their indexes.
+    #[serde(default)]
+    pub(super) is_missing: bool,
 }
 
 /// What one GPU does now, and what it has used.

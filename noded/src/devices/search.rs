@@ -1,7 +1,8 @@
 //! Looks for the devices of gres.conf when the daemon starts, and again for as long as some of them may still appear.
 //!
 //! Jobs hold devices by their indexes. A device file that appears later has kept its index. The GPUs of `AutoDetect` are
-//! numbered as they are found, so a detection that has found any is not repeated.
+//! numbered as they are found, so a detection that has found any is not repeated, and a restarted daemon keeps the
+//! recorded indexes while steps run.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -15,7 +16,7 @@ use tracing::{error, info, warn};
 use super::inventory::{find, lines_of};
 use super::library_process::{LibraryError, ask_vendors};
 use super::messages::{Detected, EachGpu, Request, Vendor};
-use crate::containment::processors_of;
+use crate::containment::{orphaned_steps, processors_of};
 use crate::host::boot_id;
 
 /// The longest wait for a detection. The first one after a boot starts each GPU.
@@ -35,7 +36,7 @@ pub struct DeviceSearch {
     cores: Vec<(u32, u32)>,
     /// One line with `AutoDetect` often covers nodes without GPUs too.
     expects_gpus: bool,
-    record: Option<PathBuf>,
+    spool: Option<PathBuf>,
     missing_files: Vec<String>,
     /// `None`: no `AutoDetect`.
     detected: Option<Vec<Detected>>,
@@ -59,7 +60,7 @@ impl DeviceSearch {
             lines,
             cores: processors_of(config, node).iter().map(|it| (it.number, it.core)).collect(),
             expects_gpus: node.gres.iter().any(|gres| gres.name == GPU),
-            record: spool.map(|spool| spool.join(RECORD)),
+            spool: spool.map(Path::to_owned),
             detected: None,
             failure: None,
             began: Instant::now(),
@@ -121,18 +122,30 @@ impl DeviceSearch {
     fn detect(&mut self, timeout: Duration, known: Vec<Detected>) {
         let Some((kind, vendors)) = auto_detect(&self.lines) else { return };
         let (gpus, failure) = match detect_gpus(kind, vendors, timeout) {
-            Ok(gpus) => (gpus, None),
+            Ok(gpus) => (self.number_and_record(gpus), None),
             Err(LibraryError::Unusable(why)) => (Vec::new(), Some(why)),
             Err(error @ LibraryError::NoAnswer(_)) => (known, Some(error.to_string())),
         };
-        match (&failure, &self.record) {
-            (Some(why), _) if failure != self.failure => error!("AutoDetect={kind} finds no GPU: {why}"),
-            (None, Some(record)) => last_start::record(record, &(boot_id(), &gpus)),
-            _ => {}
+        if let Some(why) = &failure
+            && failure != self.failure
+        {
+            error!("AutoDetect={kind} finds no GPU: {why}");
         }
         self.detected = Some(gpus);
         self.failure = failure;
         self.plan_detection();
+    }
+
+    /// Returns the GPUs by their indexes. If these moved, the next step of a running job would get another job's GPU.
+    fn number_and_record(&self, mut gpus: Vec<Detected>) -> Vec<Detected> {
+        let Some(spool) = &self.spool else { return gpus };
+        let recorded = self.recorded().unwrap_or_default();
+        if has_moved_gpu(&recorded, &gpus) && !orphaned_steps::supervised(spool).is_empty() {
+            warn!("the GPUs have changed, and keep their indexes until this daemon is restarted without running jobs");
+            gpus = at_recorded_indexes(recorded, &gpus);
+        }
+        last_start::record(&spool.join(RECORD), &(boot_id(), &gpus));
+        gpus
     }
 
     fn plan_detection(&mut self) {
@@ -140,9 +153,24 @@ impl DeviceSearch {
     }
 
     fn recorded(&self) -> Option<Vec<Detected>> {
-        let (boot, gpus): (String, _) = last_start::read(self.record.as_ref()?)?;
+        let (boot, gpus): (String, _) = last_start::read(&self.spool.as_ref()?.join(RECORD))?;
         if boot == boot_id() { Some(gpus) } else { None }
     }
+}
+
+fn has_moved_gpu(recorded: &[Detected], found: &[Detected]) -> bool {
+    let recorded_index = |gpu: &Detected| recorded.iter().position(|known| known.files == gpu.files);
+    found.iter().enumerate().any(|(index, gpu)| recorded_index(gpu).is_some_and(|before| before != index))
+}
+
+/// A GPU that was not recorded is left out.
+fn at_recorded_indexes(recorded: Vec<Detected>, found: &[Detected]) -> Vec<Detected> {
+    let update = |known: Detected| match found.iter().find(|gpu| gpu.files == known.files) {
+        // Links are listed by index too.
+        Some(gpu) => Detected { links: known.links, ..gpu.clone() },
+        None => Detected { is_missing: true, ..known },
+    };
+    recorded.into_iter().map(update).collect()
 }
 
 /// Returns the value of `AutoDetect`, and the vendors that it names. A line for this node wins over one for all nodes.
