@@ -23,3 +23,12 @@ echo 15 >"$DIR/handle-error-1"
 restart_gpu_node
 await 30 'draining gres/gpu count*' gpu_node_state
 expect '0 GPU-2' "$(gpu_of "$first") $(gpu_of "$JOB")" "the GPUs of both jobs after the restart"
+
+# The GPU is repaired, and the library needs more time than the start of the daemon gives it.
+rm "$DIR/handle-error-1"
+touch "$DIR/driver-hangs"
+restart_gpu_node
+await 30 '*AutoDetect: *has not answered*' gpu_findings
+rm "$DIR/driver-hangs"
+await 30 'mixed none' gpu_node_state
+expect 'GPU-3 GPU-2' "$(gpu_of "$first") $(gpu_of "$JOB")" "the GPUs of both jobs after the repair"

@@ -104,9 +104,13 @@ impl DeviceSearch {
         self.missing_files.retain(|file| !Path::new(file).exists());
         if self.problem().is_some() && Instant::now() >= self.next_detection {
             match (&self.detected, auto_detect(&self.lines)) {
-                // Jobs may hold the recorded GPUs by their indexes, so only the library's health is of interest.
+                // Jobs may hold the recorded GPUs, so no error of the library removes them.
                 (Some(gpus), Some((kind, vendors))) if !gpus.is_empty() => {
-                    self.failure = detect_gpus(kind, vendors, DETECT_MAX).err().map(|why| why.to_string());
+                    let answer = detect_gpus(kind, vendors, DETECT_MAX);
+                    self.failure = answer.as_ref().err().map(ToString::to_string);
+                    if let Ok(found) = answer {
+                        self.detected = Some(self.number_and_record(found));
+                    }
                     self.plan_detection();
                 }
                 _ => self.detect(DETECT_MAX, Vec::new()),
