@@ -80,7 +80,7 @@ fn try_sample(gpus: &NodeGpus) -> Result<Option<String>, String> {
     }
     let Some(device) = gpus.misnumbered(&readings).first().copied() else { return Ok(None) };
     Ok(Some(format!(
-        "the use of {} is not known, because the vendor's runtime has another number for it. \
+        "the use of {} is not known, because the vendor's runtime may have another number for it. \
          Name all GPUs in gres.conf, and set ConstrainDevices=yes",
         device.files.join(",")
     )))

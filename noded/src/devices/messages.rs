@@ -54,6 +54,8 @@ pub(super) struct Reading {
     pub(super) file: String,
     /// Its number in the vendor's runtime, for a process that can open all GPUs. `None`: the runtime does not list it.
     pub(super) number: Option<u32>,
+    /// The name of the product, if the runtime's order depends on it. By default, CUDA counts the fastest GPU first.
+    pub(super) model: Option<String>,
     #[serde(with = "GpuLoadFields")]
     pub(super) load: GpuLoad,
     pub(super) energy: Result<Energy, String>,

@@ -64,11 +64,17 @@ impl NodeGpus {
             return false;
         }
         if !self.is_confined {
-            return own.number != Some(device.index);
+            return own.number != Some(device.index) || self.has_several_models(readings);
         }
         // `ConstrainDevices` does not hide a GPU that gres.conf leaves out.
         let mut earlier = readings.iter().flatten().filter(|other| other.number.is_some() && other.number < own.number);
         earlier.any(|other| self.files().all(|file| *file != other.file))
+    }
+
+    /// The order then depends on `CUDA_DEVICE_ORDER`, which each process can set.
+    fn has_several_models(&self, readings: &EachGpu<Reading>) -> bool {
+        let models = self.devices.iter().filter_map(|device| reading_of(device, readings)?.model.as_ref());
+        models.collect::<BTreeSet<_>>().len() > 1
     }
 }
 
@@ -80,7 +86,7 @@ pub(super) fn reading_of<'a>(device: &Device, readings: &'a EachGpu<Reading>) ->
 mod tests {
     use super::*;
 
-    /// gres.conf has the files a, b and c. `order` has the files as the runtime counts them.
+    /// gres.conf has the files a, b and c. `order` has the files as the runtime counts them. A capital is another model.
     fn misnumbered(order: &str, is_confined: bool, uuid: &str) -> String {
         let device = |(index, file): (u32, char)| Device {
             index,
@@ -89,7 +95,9 @@ mod tests {
             ..Device::default()
         };
         let reading = |(number, file): (u32, char)| {
-            Ok(Reading { file: file.into(), number: Some(number), load: Default::default(), energy: Err("".into()) })
+            let model = Some(if file.is_uppercase() { "fast" } else { "slow" }.to_owned());
+            let file = file.to_ascii_lowercase().to_string();
+            Ok(Reading { file, number: Some(number), model, load: Default::default(), energy: Err("".into()) })
         };
         let gpus = NodeGpus { devices: (0..).zip("abc".chars()).map(device).collect(), is_confined };
         let readings = (0..).zip(order.chars()).map(reading).collect();
@@ -102,6 +110,13 @@ mod tests {
         assert_eq!(misnumbered("bac", false, ""), "ab");
         assert_eq!(misnumbered("bac", true, ""), "");
         assert_eq!(misnumbered("bac", false, "GPU-1"), "");
+    }
+
+    #[test]
+    fn the_order_of_different_models_is_not_known() {
+        assert_eq!(misnumbered("abC", false, ""), "abc");
+        assert_eq!(misnumbered("abC", true, ""), "");
+        assert_eq!(misnumbered("abC", false, "GPU-1"), "");
     }
 
     #[test]

@@ -67,7 +67,8 @@ impl Nvml {
         let read = |(number, gpu): (u32, Result<Gpu, NvmlError>)| {
             let gpu = gpu?;
             let energy = self.energy(gpu.handle).map_err(String::from);
-            Ok(Reading { file: gpu.file(), number: Some(number), load: self.load(gpu.handle), energy })
+            let model = self.name(gpu.handle).ok();
+            Ok(Reading { file: gpu.file(), number: Some(number), model, load: self.load(gpu.handle), energy })
         };
         Ok((0..).zip(self.gpus()?).map(read).collect())
     }
