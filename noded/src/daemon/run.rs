@@ -11,7 +11,7 @@ use anyhow::{Context, Result, bail};
 use muster_channel::outside::Lane;
 use muster_channel::tls::Protected;
 use muster_channel::{EarlySignals, Platform};
-use muster_model::agent::AgentOptions;
+use muster_model::agent::{AgentOptions, Record};
 use muster_noded::containment::protect_daemon;
 use muster_noded::devices::DeviceSearch;
 use muster_noded::host::count_as_sockets;
@@ -22,6 +22,7 @@ use muster_noded::supervisors::{Supervisors, reap_inherited};
 use muster_noded::{ConfigFollower, JournalStore, NodePlugins, Noded, Steps, change_config};
 use muster_proto::durable::Hardware;
 use nix::unistd::{ForkResult, chdir, fork, setsid};
+use prost::Message;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::{Notify, mpsc};
 use tracing::{error, info, warn};
@@ -142,15 +143,19 @@ async fn serve(
 ) -> Result<Stop> {
     reap_inherited();
     tokio::spawn(muster_noded::host::log_troubles_loop());
+    let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
     // May wait: there is no session yet.
-    let search = DeviceSearch::start(&configuration.config, &configuration.node, Some(&spool.path));
+    let mut search = DeviceSearch::start(&configuration.config, &configuration.node, Some(&spool.path));
+    if !search.is_complete() && is_first_start_of_boot(&*journal)? {
+        // May wait: there is no session yet, and no job with a lease.
+        search.wait_for_devices();
+    }
     let gres = search.inventory();
     configuration
         .hardware
         .send_replace(Hardware { gres, ..muster_noded::host::discover(&configuration.config.tmp_fs) });
     let mut settings = configuration.settings(flags, spool)?;
     let Protected { credentials, tls, .. } = protection::protect(configuration, &settings.listen, &platform).await?;
-    let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
     let supervisors = Supervisors::new(spool, configuration.step_settings()).context("the thread of the spool")?;
     let _watchdog = supervisors.start_watchdog().context("the thread of the watchdog")?;
     if flags.clean_start {
@@ -188,6 +193,13 @@ async fn serve(
     follower.plugins.send_replace(None);
     let _ = plugins.await;
     stop
+}
+
+fn is_first_start_of_boot(journal: &dyn JournalStore) -> Result<bool> {
+    let boot = muster_noded::host::boot_id();
+    let loaded = journal.load().context("the node's journal")?;
+    let mut records = loaded.records.iter().filter_map(|bytes| Record::decode(&bytes[..]).ok());
+    Ok(!records.any(|record| record.begins_boot(&boot)))
 }
 
 /// Says that the daemon is ready when no signal can kill it any more, and stops it when it is told to.

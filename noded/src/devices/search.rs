@@ -25,6 +25,10 @@ const DETECT_MAX: Duration = Duration::from_secs(300);
 const DETECT_AT_RESTART_MAX: Duration = Duration::from_secs(5);
 /// The pause between two detections grows up to this time, because each may try to load the driver.
 const DETECT_PAUSE_MAX: Duration = Duration::from_secs(60);
+/// The longest wait for missing devices after a boot. It is well below the default `ResumeTimeout` of a minute.
+const BOOT_WAIT_MAX: Duration = Duration::from_secs(20);
+/// The time between two searches during that wait.
+const BOOT_POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The file in the spool with the boot id and the GPUs of the last detection.
 const RECORD: &str = "gpus";
 
@@ -71,6 +75,17 @@ impl DeviceSearch {
             None => search.detect(DETECT_MAX, Vec::new()),
         }
         search
+    }
+
+    /// Gives a late driver some time. If a node was booted for a job, a registration with too few devices ends that job.
+    ///
+    /// Blocks: it sleeps, and asks the driver.
+    pub fn wait_for_devices(&mut self) {
+        info!("devices are missing after a boot, so this daemon waits up to {} s for them", BOOT_WAIT_MAX.as_secs());
+        while !self.is_complete() && self.began.elapsed() < BOOT_WAIT_MAX {
+            std::thread::sleep(BOOT_POLL_INTERVAL);
+            self.search_again();
+        }
     }
 
     /// Returns what the node has now.
