@@ -75,6 +75,14 @@ EDITOR="sed -i s/^MaxJobCount=.*/MaxJobCount=400/" must muster config edit
 start_again c3
 await_log c3 "it was written before version 6"
 
+# A new comment does not make that file a new one.
+kill_daemons c3
+: >"$DIR/log/c3.out"
+echo '# written today' >>"$DIR/c3/slurm.conf"
+start_again c3
+await_log c3 "it was written before version 6"
+expect 400 "$(conf MaxJobCount)" "an old file with a new time"
+
 # A controller without a record, as after an upgrade.
 kill_daemons c3
 rm "$DIR/state/plain/c3/seen-files"

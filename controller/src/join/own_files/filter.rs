@@ -12,13 +12,16 @@ use muster_proto::durable::{ConfigFiles, ConfigRow};
 use muster_proto::wire::Reconfigure;
 use tokio::time::sleep;
 
+use super::age::AgeCheck;
 use super::record::{Record, digest_of, written_ms};
-use super::request::{LOOK_EVERY, NotApplied, Requester, cause_of, check_newer};
+use super::request::{LOOK_EVERY, NotApplied, Requester, cause_of};
 use crate::services::health::Witness;
 
 static OWN_FILTER: Lane = Lane::new(JOB_SUBMIT.name, 1);
 /// The name of the record in the state directory.
 const RECORD: &str = "seen-filter";
+/// The name of the record of [`AgeCheck`].
+const AGE_RECORD: &str = "outdated-filter";
 
 /// This host's file.
 #[derive(Clone, PartialEq, Eq)]
@@ -31,6 +34,7 @@ struct Follower<'a> {
     requester: &'a Requester,
     path: PathBuf,
     record: Record,
+    age: AgeCheck,
 }
 
 /// Never returns. `conf_path` is that of slurm.conf.
@@ -39,7 +43,8 @@ pub(super) async fn follow(requester: &Requester, conf_path: &Path, state_dir: &
     let mut previous = read(&path).await;
     let at_start = previous.as_ref().map(|script| digest_of(&script.text)).unwrap_or_default();
     let record = Record::open(state_dir.join(RECORD), &at_start).await;
-    let mut follower = Follower { requester, path, record };
+    let age = AgeCheck::open(state_dir.join(AGE_RECORD)).await;
+    let mut follower = Follower { requester, path, record, age };
     // The script and the version that `result` is about. A refused script is not sent again and again.
     let mut judged = None;
     let mut result = Ok(());
@@ -69,6 +74,7 @@ impl Follower<'_> {
     async fn activate(&mut self, script: &Script) -> Option<Result<(), String>> {
         let digest = digest_of(&script.text);
         if self.record.has(&digest) {
+            self.age.forget().await;
             return Some(Ok(()));
         }
         let in_force = self.requester.in_force().await;
@@ -76,7 +82,7 @@ impl Follower<'_> {
             return None;
         }
         if !self.is_in_force(script) {
-            if let Err(why) = self.check(script) {
+            if let Err(why) = self.check(script).await {
                 return Some(Err(why));
             }
             let request = Reconfigure {
@@ -93,6 +99,7 @@ impl Follower<'_> {
             }
         }
         self.record.set(&digest).await;
+        self.age.forget().await;
         Some(Ok(()))
     }
 
@@ -101,11 +108,11 @@ impl Follower<'_> {
     }
 
     /// Refuses a script that would undo a later change.
-    fn check(&self, script: &Script) -> Result<(), String> {
+    async fn check(&mut self, script: &Script) -> Result<(), String> {
         let history = self.requester.history();
         let newest = history.last().and_then(script_of);
         let first_with_newest = history.iter().rev().take_while(|row| script_of(row) == newest).last();
-        check_newer(script.written_ms, first_with_newest)?;
+        self.age.check(&digest_of(&script.text), script.written_ms, first_with_newest).await?;
         // A host that had the script in force may return to an earlier one. On any other host, that is an old copy.
         let had_newest = newest.is_some_and(|text| self.record.has(&digest_of(text)));
         if !had_newest && let Some(row) = history.iter().rfind(|row| script_of(row) == Some(script.text.as_str())) {

@@ -8,6 +8,7 @@
 //!
 //! Files that have not changed on this host are never sent, whatever the version in force says.
 
+mod age;
 mod filter;
 mod record;
 mod request;

@@ -20,8 +20,6 @@ pub(super) const LOOK_EVERY: Duration = Duration::from_millis(500);
 const ONE_TRY: Duration = Duration::from_secs(20);
 /// After this time the files and the version in force are read again.
 const GIVE_UP: Duration = Duration::from_secs(30);
-/// The clock of the files may be so far behind cluster time, ms.
-const SKEW_MS: u64 = 1_000;
 
 /// See the module.
 pub(super) struct Requester {
@@ -102,16 +100,6 @@ impl Requester {
         };
         let client = Client::new(controller.platform.clone(), controller.credentials.clone(), options);
         client.with_names(controller.names.clone())
-    }
-}
-
-/// Refuses files that were already on this host when `version` was made, and so are the older of the two.
-pub(super) fn check_newer(written_ms: u64, version: Option<&ConfigRow>) -> Result<(), String> {
-    match version {
-        Some(row) if written_ms + SKEW_MS < row.applied_ms => {
-            Err(format!("it was written before version {} by {} on {}", row.version, row.by_user, row.host))
-        }
-        _ => Ok(()),
     }
 }
 

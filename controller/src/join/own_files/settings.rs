@@ -11,19 +11,22 @@ use muster_dialect::errno;
 use muster_fields::own::doctor::CHANGED_FILES_SUBJECT;
 use muster_fields::own::same_files;
 use muster_model::config::InForce;
-use muster_proto::durable::ConfigFiles;
+use muster_proto::durable::{ConfigFiles, ConfigRow};
 use muster_proto::wire::Reconfigure;
 use tokio::time::{Instant, sleep};
 
 use super::OwnFiles;
+use super::age::AgeCheck;
 use super::record::{Record, digest_of, written_ms};
-use super::request::{LOOK_EVERY, NotApplied, Requester, cause_of, check_newer};
+use super::request::{LOOK_EVERY, NotApplied, Requester, cause_of};
 use crate::config;
 use crate::services::health::Witness;
 
 static OWN_FILES: Lane = Lane::new("slurm.conf", 1);
 /// The name of the record in the state directory.
 const RECORD: &str = "seen-files";
+/// The name of the record of [`AgeCheck`].
+const AGE_RECORD: &str = "outdated-files";
 /// Refused files are read so often, to notice that the operator has taken the change back.
 const LOOK_AT_REFUSED_EVERY: Duration = Duration::from_secs(5);
 
@@ -41,6 +44,7 @@ struct Follower<'a> {
     requester: &'a Requester,
     path: &'a Path,
     record: Record,
+    age: AgeCheck,
 }
 
 /// Never returns.
@@ -48,7 +52,8 @@ pub(super) async fn follow(requester: &Requester, own: &OwnFiles, state_dir: &Pa
     let at_start = own.at_start.as_ref().map(digest_of_settings).unwrap_or_default();
     let record = Record::open(state_dir.join(RECORD), &at_start).await;
     let has_changed = !record.has(&at_start);
-    let mut follower = Follower { requester, path: &own.path, record };
+    let age = AgeCheck::open(state_dir.join(AGE_RECORD)).await;
+    let mut follower = Follower { requester, path: &own.path, record, age };
     let mut result = Ok(());
     if has_changed {
         result = follower.activate().await.map_err(|why| follower.describe(&why));
@@ -59,10 +64,13 @@ pub(super) async fn follow(requester: &Requester, own: &OwnFiles, state_dir: &Pa
             let looks_again = result.is_err() && looked.1.elapsed() >= LOOK_AT_REFUSED_EVERY;
             if looks_again || in_force.version != looked.0 {
                 looked = (in_force.version, Instant::now());
-                if let Ok(reading) = read(&own.path, in_force).await
-                    && follower.settle(&reading).await
-                {
-                    result = Ok(());
+                if let Ok(reading) = read(&own.path, in_force).await {
+                    if follower.settle(&reading).await {
+                        result = Ok(());
+                    } else {
+                        // This records an edit that the new version has overtaken. The next start reports it.
+                        let _ = follower.check_age(&reading, &requester.history()).await;
+                    }
                 }
             }
         }
@@ -90,7 +98,7 @@ impl Follower<'_> {
             if history.last().map(|row| row.version) != Some(in_force.version) {
                 continue;
             }
-            check_newer(reading.written_ms, history.iter().rfind(|row| !is_only_filter(&row.source)))?;
+            self.check_age(&reading, &history).await?;
             match self.send(reading.files, in_force.version).await {
                 Ok(()) => {
                     self.record.set(&reading.digest).await;
@@ -108,7 +116,16 @@ impl Follower<'_> {
         if reading.is_in_force {
             self.record.set(&reading.digest).await;
         }
-        self.record.has(&reading.digest)
+        let is_settled = self.record.has(&reading.digest);
+        if is_settled {
+            self.age.forget().await;
+        }
+        is_settled
+    }
+
+    async fn check_age(&mut self, reading: &Reading, history: &[ConfigRow]) -> Result<(), String> {
+        let newest = history.iter().rfind(|row| !is_only_filter(&row.source));
+        self.age.check(&reading.digest, reading.written_ms, newest).await
     }
 
     async fn send(&self, files: ConfigFiles, base_version: u64) -> Result<(), NotApplied> {
