@@ -75,6 +75,17 @@ fn usage_is_forgotten_at_midnight_except_with_no_decay() {
 }
 
 #[test]
+fn a_changed_submit_filter_does_not_reset_usage() {
+    let mut scene = multifactor("PriorityUsageResetPeriod=NOW");
+    spend(&mut scene, "alice", 7);
+    let version = scene.cluster.meta().config_version;
+    let files = Some(files(&conf("PriorityUsageResetPeriod=NOW\n# another version")));
+    let source = "/etc/slurm/job_submit.lua".to_owned();
+    scene.client(0, Body::ApplyConfig(ApplyConfig { files, source, ..Default::default() }));
+    assert_eq!((scene.cluster.meta().config_version, used(&scene, "physics", "")), (version + 1, 7));
+}
+
+#[test]
 fn with_incr_only_a_job_keeps_its_best_fair_share_and_is_not_written() {
     let mut scene = multifactor("PriorityFlags=INCR_ONLY");
     spend(&mut scene, "bob", 10);

@@ -87,9 +87,13 @@ impl Cluster {
 
     /// Resets the changes made with `scontrol`, unless the command only replaces `job_submit.lua`. Slurm keeps them then too.
     fn reset_unless_only_filter(&mut self, command: &ApplyConfig) {
-        if !(is_only_filter(&command.source) && self.has(Feature::FilterVersions)) {
+        if !self.replaces_only_filter(command) {
             self.on_reconfigure();
         }
+    }
+
+    fn replaces_only_filter(&self, command: &ApplyConfig) -> bool {
+        is_only_filter(&command.source) && self.has(Feature::FilterVersions)
     }
 
     /// Allows the commands of this level from the next log entry on. Every replica has reported that its program
@@ -155,7 +159,8 @@ impl Cluster {
         if counts != counted {
             (self.loads, self.age_queue) = self.loads_anew();
         }
-        if self.priority_rules().is_some_and(|rules| rules.usage_reset == UsageReset::Now) {
+        let resets_usage = self.priority_rules().is_some_and(|rules| rules.usage_reset == UsageReset::Now);
+        if resets_usage && !self.replaces_only_filter(command) {
             self.decay_usage(0);
         }
         self.events.push(Event::ConfigChanged { version });
