@@ -8,7 +8,7 @@ use super::parameters::{
     IGNORE_CONSTRAINT_VALIDATION, IGNORE_PREFER_VALIDATION, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END,
     REQUEUE_ON_RESUME_FAILURE, SPEC_CORES_FIRST, SUSPECT_NODES, SWITCH_AS_NODE_RANK, USER_RESERVATION_DELETE,
 };
-use super::{Config, OciConf};
+use super::{Config, OciConf, Value};
 
 /// One row.
 pub struct LateSetting {
@@ -101,6 +101,25 @@ const ALL: &[LateSetting] = &[
     key("disable_triggers", 12, |config| config.slurmctld_parameters.contains_key("disable_triggers")).at_once(),
     key("disable_http", 12, |config| is_listed(config, "CommunicationParameters", "disable_http")).at_once(),
     key("explicit_scancel", 12, |config| is_listed(config, "ScronParameters", "explicit_scancel")).at_once(),
+    key("bf_max_job_assoc", 12, |config| config.scheduler_parameters.contains_key("bf_max_job_assoc")).at_once(),
+    key("bf_max_job_part", 12, |config| config.scheduler_parameters.contains_key("bf_max_job_part")).at_once(),
+    key("bf_max_job_user", 12, |config| config.scheduler_parameters.contains_key("bf_max_job_user")).at_once(),
+    key("bf_max_job_user_part", 12, |config| config.scheduler_parameters.contains_key("bf_max_job_user_part"))
+        .at_once(),
+    key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
+    key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
+    key("SignalChildrenProcesses", 12, |config| {
+        config.cgroup.settings.get("SignalChildrenProcesses") == Some(&Value::Bool(true))
+    })
+    .at_once(),
+    key("suspend_grace_time", 12, |config| config.preempt_parameters.contains_key("suspend_grace_time")).at_once(),
+    key("enable_nss_slurm", 12, |config| config.launch_parameters.contains_key("enable_nss_slurm")).at_once(),
+    key("ulimit_pam_adopt", 12, |config| config.launch_parameters.contains_key("ulimit_pam_adopt")).at_once(),
+    key("srun_exclusive_allocation", 12, |config| config.launch_parameters.contains_key("srun_exclusive_allocation"))
+        .at_once(),
+    key("SrunPortRange", 12, |config| matches!(config.setting("SrunPortRange"), Some(Value::Ports(1.., _)))).at_once(),
+    key("DataParserParameters", 12, |config| is_on(config, "DataParserParameters")).at_once(),
+    key("DestDir for sbcast", 12, |config| config.bcast_parameters.contains_key("destdir")).at_once(),
 ];
 
 fn is_on(config: &Config, key: &str) -> bool {
@@ -146,6 +165,16 @@ mod tests {
             checked += 1;
         }
         assert_ne!(checked, 0);
+    }
+
+    #[test]
+    fn words_that_change_the_schedule_or_steps_without_a_feature_are_named() {
+        let root =
+            "ClusterName=c\nSlurmctldHost=a\nSchedulerParameters=bf_max_job_user=5\nJobAcctGatherParams=UsePss\n";
+        let files = [("/e/slurm.conf".to_owned(), root.to_owned())];
+        let config = parse(&Stored(&files), "/e/slurm.conf").config.unwrap();
+        let names: Vec<_> = after(11).filter(|it| it.is_set(&config)).map(|it| it.name).collect();
+        assert_eq!(names, ["bf_max_job_user", "UsePss"]);
     }
 
     #[test]
