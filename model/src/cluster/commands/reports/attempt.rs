@@ -124,16 +124,27 @@ impl Cluster {
         }
         if let Some(job) = unlaunched {
             self.note_launch_error(report.sluid, report.node, &report.why);
-            let again = job.may_requeue() || (report.prolog_failed && self.requeues_after_prolog(&job));
-            let is_held = self.end_unlaunched(&job, report.node, 0, again, true);
-            if is_held && report.why == LOGIN_FAILED && self.has(Feature::OwnerReleasesLogin) {
-                self.leave_hold_to_owner(report.sluid);
+            if report.why == LOGIN_FAILED && self.has(Feature::OwnerReleasesLogin) {
+                self.end_after_failed_login(&job, report.node);
+            } else {
+                let again = job.may_requeue() || (report.prolog_failed && self.requeues_after_prolog(&job));
+                self.end_unlaunched(&job, report.node, 0, again, true);
             }
         }
         if report.tombstone {
             self.set_phase(report.sluid, report.node, NodePhase::Released, &report.why);
         }
         Ok(done())
+    }
+
+    /// With `--auto-resume` it counts like an output file that cannot be opened: the job tries again after pauses.
+    fn end_after_failed_login(&mut self, job: &Job, node: u32) {
+        const EXIT_CODE_1: u32 = 1 << 8;
+        if job.spec().auto_resume && job.may_requeue() {
+            self.end_work(job.sluid(), Ending { wait_status: EXIT_CODE_1, ..Ending::of(EndCause::LaunchFailed) });
+        } else if self.end_unlaunched(job, node, 0, job.may_requeue(), true) {
+            self.leave_hold_to_owner(job.sluid());
+        }
     }
 
     /// Only the owner can mend a failed login, so the owner may release the job.

@@ -1,7 +1,8 @@
 //! Pauses between restarts, avoided nodes, and the priority of a restart.
 
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{JobTarget, RequeueJob};
+use muster_dialect::step::LOGIN_FAILED;
+use muster_proto::durable::{JobTarget, RecordRefused, RequeueJob};
 
 use super::*;
 
@@ -39,6 +40,24 @@ fn a_job_keeps_a_replacement_for_a_node_that_is_drained_during_its_pause() {
     site.start(plain(1));
     assert_eq!(site.sit_out_pause(sluid), 2);
     assert_eq!(site.nodes_of(sluid), [1, 2, 3, 4, 5]);
+}
+
+#[test]
+fn a_failed_login_is_tried_again_after_pauses_and_blames_no_node() {
+    let mut site = Site::new("");
+    let sluid = site.start(resuming(1));
+    for expected_s in [0, 2, 4, 8, 16, 32, 64] {
+        let node = site.nodes_of(sluid)[0];
+        let attempt = site.scene.job(sluid).newest_attempt().unwrap().number;
+        let epoch = site.scene.cluster.nodes.get(node).unwrap().row.epoch;
+        let why = LOGIN_FAILED.to_owned();
+        site.scene.node(Body::RecordRefused(RecordRefused { sluid, attempt, node, epoch, why, ..Default::default() }));
+        assert_eq!(site.interruption(sluid).map(Interruption::kind), Some(FaultKind::Exit));
+        site.scene.exit(sluid, node, BATCH, FAILED);
+        site.release(sluid, &[node]);
+        assert_eq!(site.sit_out_pause(sluid), expected_s);
+    }
+    assert_eq!(site.scene.long_state(sluid), "RUNNING");
 }
 
 #[test]
