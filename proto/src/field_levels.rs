@@ -29,6 +29,39 @@ impl Command {
         let highest = highest_number(COMMAND, &self.encode_to_vec()).expect("an encoded message is valid");
         u32::try_from(highest / NUMBERS_PER_LEVEL).unwrap_or(u32::MAX)
     }
+
+    /// Returns the command without the fields and enum values of higher levels, at any depth.
+    #[must_use]
+    pub fn limited_to_level(&self, level: u32) -> Self {
+        let end = (u64::from(level) + 1) * NUMBERS_PER_LEVEL;
+        let bytes = fields_below(end, COMMAND, &self.encode_to_vec()).expect("an encoded message is valid");
+        Self::decode(bytes.as_slice()).expect("a message stays valid without some of its fields")
+    }
+}
+
+/// Copies the fields of an encoded message whose numbers and enum values are below `end`.
+fn fields_below(end: u64, message: usize, mut bytes: &[u8]) -> Option<Vec<u8>> {
+    let mut kept = Vec::new();
+    while !bytes.is_empty() {
+        let start = bytes;
+        let (number, wire_type) = encoding::decode_key(&mut bytes).ok()?;
+        let mut value = bytes;
+        encoding::skip_field(wire_type, number, &mut bytes, DecodeContext::default()).ok()?;
+        let field = &start[..start.len() - bytes.len()];
+        if highest_number(message, field)? < end {
+            kept.extend_from_slice(field);
+        } else if u64::from(number) < end
+            && let Some(Nested::Message(inner)) = nested_type(message, number)
+        {
+            let inner = fields_below(end, inner, take_delimited(&mut value)?)?;
+            encoding::bytes::encode(number, &inner, &mut kept);
+        }
+    }
+    Some(kept)
+}
+
+fn nested_type(message: usize, number: u32) -> Option<Nested> {
+    MESSAGES[message].iter().find(|(known, _)| *known == number).map(|(_, nested)| *nested)
 }
 
 /// The highest number of a field or enum value in an encoded message. `None`: the bytes are not valid.
@@ -36,8 +69,7 @@ fn highest_number(message: usize, mut bytes: &[u8]) -> Option<u64> {
     let mut highest = 0;
     while !bytes.is_empty() {
         let (number, wire_type) = encoding::decode_key(&mut bytes).ok()?;
-        let nested = MESSAGES[message].iter().find(|(known, _)| *known == number).map(|(_, nested)| *nested);
-        let inner = match (nested, wire_type) {
+        let inner = match (nested_type(message, number), wire_type) {
             (Some(Nested::Message(inner)), _) => highest_number(inner, take_delimited(&mut bytes)?)?,
             (Some(Nested::Enum), WireType::LengthDelimited) => highest_value(take_delimited(&mut bytes)?)?,
             (Some(Nested::Enum), _) => encoding::decode_varint(&mut bytes).ok()?,
@@ -84,6 +116,21 @@ mod tests {
     #[test]
     fn a_nested_enum_value_has_the_level_of_its_number() {
         assert_eq!(submit(JobSpec { kind: 5_001, ..JobSpec::default() }).level_of_fields(), 5);
+    }
+
+    #[test]
+    fn a_command_loses_exactly_the_fields_and_values_of_higher_levels() {
+        let mut spec = JobSpec { name: "kept".into(), ..JobSpec::default() };
+        spec.request.options_mut().cpus_per_gpu = 2;
+        let of_three = submit(spec.clone());
+        spec.kind = 5_001;
+        spec.auto_resume = true;
+        let of_eleven = submit(spec.clone());
+        spec.request.options_mut().asked = Some(Default::default());
+        let of_twelve = submit(spec);
+        assert_eq!(of_twelve.limited_to_level(12), of_twelve);
+        assert_eq!(of_twelve.limited_to_level(11), of_eleven);
+        assert_eq!(of_twelve.limited_to_level(3), of_three);
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! After a restore: passes on what a node says it runs.
 
-use muster_model::cluster::{Feature, Outcome};
+use muster_model::cluster::Outcome;
 use muster_proto::durable::{AdoptAttempts, command};
 
 use super::answer::RegisteredNode;
@@ -11,11 +11,11 @@ use super::report::from_node;
 pub(super) async fn record(registered: &RegisteredNode, report: AdoptAttempts) -> Option<()> {
     let (count, last) = (report.attempts.len(), report.last);
     // The session says whose resources these are, not the message.
-    let mut report = AdoptAttempts { node: registered.node, epoch: registered.epoch, ..report };
-    if !registered.member.local.read(|cluster| cluster.has(Feature::HoldLostResults)) {
-        report.forgotten_tasks.clear();
-    }
-    let command = from_node(&registered.name, command::Body::AdoptAttempts(report));
+    let report = AdoptAttempts { node: registered.node, epoch: registered.epoch, ..report };
+    // A snapshot from before an upgrade has a lower level than the jobs that began since. One field of a higher level
+    // would have the report refused in every session.
+    let level = registered.member.local.read(|cluster| cluster.meta().feature_level);
+    let command = from_node(&registered.name, command::Body::AdoptAttempts(report)).limited_to_level(level);
     let outcome = match registered.member.proposer.enqueue(command).await {
         Ok(pending) => pending.outcome().await.map_err(|why| why.to_string()),
         Err(why) => Err(format!("{why:?}")),
