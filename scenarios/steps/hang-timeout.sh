@@ -15,7 +15,7 @@ watched() { as alice sbatch --parsable --hang-timeout=0:08 "$@"; }
 
 scripts=('srun --label -o rank-%t.out ./talk' './talk | tee log >/dev/null' './talk | grep Warning; true' './talk | gzip >log.gz'
   'exec ./talk >/dev/null' 'srun /usr/bin/python3 talk.py' 'srun sleep 1000 & ./talk >driver.log & wait $!'
-  'touch $MUSTER_PROGRESS_FILE; ./talk >once.log & wait')
+  'touch $MUSTER_PROGRESS_FILE; ./talk >once.log & wait' '(srun sleep 1000 & ./talk) >nested.log & wait')
 healthy=()
 for script in "${scripts[@]}"; do healthy+=("$(watched --wrap "$script")"); done
 printf '%s\n' '#!/bin/sh' '#SBATCH --hang-timeout=0:08' '#SBATCH hetjob' '#SBATCH -N1' 'srun --het-group=1 -o second.out ./talk' >het.sh

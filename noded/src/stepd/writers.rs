@@ -69,7 +69,9 @@ impl Writers {
         for member in members.iter().filter(|member| !MONITORS.contains(&member.name.as_str())) {
             // It passes on what the supervisors of its step have counted, and its other writes go to the cluster.
             if member.name == "srun" {
-                all.has_srun = is_batch;
+                // A process in the background that starts srun is the job's driver, and no monitor.
+                let has_driver = all.processes.get(&member.parent).is_some_and(|parent| parent.is_background);
+                all.has_srun = is_batch && !has_driver;
                 continue;
             }
             all.add(member, &own_pipes);
