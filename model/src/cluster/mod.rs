@@ -51,7 +51,7 @@ pub use commands::job::cancel::TARGETS_MAX;
 pub use commands::job::cancel_by_ids::CancelPlan;
 pub use commands::job::filtered::{job_needs_privilege, update_needs_privilege};
 pub use commands::job::selection::conditions_of;
-pub use commands::node::health::{HEALTH_CHECK, PLUGIN_FAILED, PORT_UNREACHABLE, REFUSED};
+pub use commands::node::health::{PLUGIN_FAILED, PORT_UNREACHABLE, REFUSED};
 pub use commands::node::proof::{Leases, Provable, Unvouched};
 pub use commands::plan::commit::{PLACEMENTS_MAX, PREEMPTS_MAX, WAITING_JOBS_MAX};
 pub use commands::plan::moves::MOVES_MAX;
@@ -80,7 +80,7 @@ pub use tables::history::{
 pub use tables::job::{
     Job, STEPLESS_RUN_MS, allocations, began_ms, can_wait, is_ending, is_over, node_is_over, step_id_of,
 };
-pub use tables::node::{NOT_RESPONDING, Node, WAS_DELETED};
+pub use tables::node::{HEALTH_CHECK, NOT_RESPONDING, Node, WAS_DELETED};
 pub use tables::recent::{Changed, Recent};
 pub use tables::requests::{REMEMBERED_REQUESTS_MAX, RETENTION_MS, RequestId, VALIDITY_MS_MAX};
 pub use tables::restart::{KEPT_NODES_MS_MAX, RestartStage, is_fault_of_node, keeps_nodes_until_ms};

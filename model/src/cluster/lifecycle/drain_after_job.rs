@@ -5,6 +5,7 @@ use muster_proto::durable::{AutomaticRule, DrainCause, FaultKind, Suspicion};
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::recovery::faults::shortened;
 use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::node::HEALTH_CHECK;
 
 impl Cluster {
     /// If the node stays in service, a job that restarts avoids it. A job of another user can still drain it.
@@ -20,7 +21,9 @@ impl Cluster {
             detail: shortened(why),
             ..Suspicion::of_node(AutomaticRule::PrologEpilog, node.name())
         };
-        if node.row.drain || self.permit(suspicion) {
+        // The drain of a health check ends by itself, and this one would replace it for good.
+        let is_temporary = node.row.reason == node.row.drain_auto && node.row.reason.ends_with(HEALTH_CHECK);
+        if (node.row.drain && !is_temporary) || self.permit(suspicion) {
             self.drain_by_itself(index, why);
             self.edit_node(index, |row| row.fault_record.get_or_insert_default().drain_cause = Some(cause));
         } else {

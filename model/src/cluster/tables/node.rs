@@ -17,6 +17,9 @@ pub const NOT_RESPONDING: &str = "Not responding";
 /// Follows the name of a node in the answer to a daemon that has outlasted it.
 pub const WAS_DELETED: &str = "was deleted: restart its daemon to create it again";
 
+/// End of the drain reason. The problem is first, because `sinfo -R` shows only 20 characters.
+pub const HEALTH_CHECK: &str = " (health check)";
+
 /// One node. The row is replicated. The rest follows from the configuration in force and the live attempts.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Node {

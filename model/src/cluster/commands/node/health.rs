@@ -4,9 +4,8 @@ use muster_proto::durable::RecordNodeHealth;
 
 use crate::cluster::command_result::{ReportResult, done};
 use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::node::HEALTH_CHECK;
 
-/// End of the drain reason. The problem is first, because `sinfo -R` shows only 20 characters.
-pub const HEALTH_CHECK: &str = " (health check)";
 /// Beginning of the problem of a node whose registration is refused.
 pub const REFUSED: &str = "Refused: ";
 /// Beginning of the problem of a node whose port the leader cannot reach.

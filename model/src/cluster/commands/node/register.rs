@@ -17,14 +17,13 @@ use muster_proto::durable::{Answer, FaultKind, Hardware, NodeBase, NodePhase, Re
 
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
-use crate::cluster::commands::node::health::HEALTH_CHECK;
 use crate::cluster::commands::node::liveness::returns_to_service;
 use crate::cluster::commands::node::proof::OUTLIVED;
 use crate::cluster::commands::node::{succession, topology};
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::{complete_reboot, is_down_for_reboot};
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::node::{Node, clear_reason, supersede};
+use crate::cluster::tables::node::{HEALTH_CHECK, Node, clear_reason, supersede};
 
 /// How a registration relates to the previous one.
 enum Kinship {

@@ -3,8 +3,8 @@
 use muster_dialect::state::Reason;
 use muster_proto::durable::set_automation::Change;
 use muster_proto::durable::{
-    AutomaticRule, EndHungJob, ExpireJobs, RecordRefused, RecordRestraint, Restraint, SetAutomation, Suspicion,
-    ThawAttempt, WarnSignal,
+    AutomaticRule, EndHungJob, ExpireJobs, RecordNodeHealth, RecordRefused, RecordRestraint, Restraint, SetAutomation,
+    Suspicion, ThawAttempt, WarnSignal,
 };
 
 use super::*;
@@ -93,6 +93,23 @@ fn failing_epilogs_after_long_runs_are_faults_of_their_nodes() {
         fail_all_epilogs(&mut site, sluid);
     }
     assert_eq!((site.drained(), site.nodes_of(sluid)), (vec![0, 1], vec![2]));
+}
+
+#[test]
+fn a_failed_health_check_does_not_lift_the_bound_of_a_job() {
+    let mut site = Site::new("");
+    let report = |site: &mut Site, problem: &str| {
+        for node in 0..NODES {
+            let epoch = site.scene.cluster.nodes.get(node).unwrap().row.epoch;
+            let health = RecordNodeHealth { node, epoch, problem: problem.into(), ..Default::default() };
+            site.scene.lead(Body::RecordNodeHealth(health));
+        }
+    };
+    let wide = site.start(plain(NODES));
+    report(&mut site, "the disk is full");
+    fail_all_epilogs(&mut site, wide);
+    report(&mut site, "");
+    assert_eq!(site.drained(), [0, 1, 2]);
 }
 
 #[test]
