@@ -24,7 +24,12 @@ rm hold
 await_state "$JOB" COMPLETED 30
 
 touch hold
+must muster automation pause
 submit bob -p late
+await 15 CONFIGURING queued "$JOB"
+sleep 5
+expect CONFIGURING "$(queued "$JOB")" "a job after ResumeTimeout, during a pause"
+must muster automation resume
 await 30 '*v2' cat "$RECORDS/resumefail"
 await 15 'PENDING' queued "$JOB"
 await 15 1 shown job "$JOB" Restarts

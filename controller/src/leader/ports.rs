@@ -11,6 +11,7 @@ use muster_model::cluster::{Feature, PORT_UNREACHABLE};
 use muster_proto::durable::{AutomaticRule, RecordNodeHealth, Suspicion, command};
 use tokio::time::{Instant, sleep};
 
+use super::liveness::since_pause;
 use super::term::Term;
 use crate::node_sessions::is_drained_for_port;
 
@@ -100,11 +101,13 @@ async fn drain_closed(term: &Term, probes: &Probes) {
         closed.filter(|node| !node.row.drain || is_drained_for_port(node)).count()
     });
     let reaches_others = probes.values().any(|it| matches!(it.port, Port::Open));
+    let now_ms = term.member.now_ms();
+    let unpaused = term.member.local.read(|cluster| since_pause(cluster, now_ms));
     for (index, probe) in probes {
         let Port::Closed { since, detail, is_refused } = &probe.port else { continue };
         let Some(heard) = term.member.heartbeats.of(*index) else { continue };
         let Some(node) = term.member.local.read(|cluster| cluster.nodes.get(*index).cloned()) else { continue };
-        let lasted = heard.at.min(probe.at).saturating_duration_since(*since);
+        let lasted = heard.at.min(probe.at).saturating_duration_since(*since).min(unpaused);
         if lasted < CLOSED_MIN || node.row.drain {
             continue;
         }

@@ -17,7 +17,13 @@ pub(super) async fn run(term: Term) {
         // A new leader has not heard all controllers yet.
         let knows_peers = began.elapsed() > SILENCE;
         // Computed in each round, because the cluster's time may step.
-        let led_since_ms = term.member.now_ms().saturating_sub(began.elapsed().as_millis() as u64);
+        let now_ms = term.member.now_ms();
+        let began_ms = now_ms.saturating_sub(began.elapsed().as_millis() as u64);
+        // Like time without a leader, a pause does not count for the boot of a node.
+        let led_since_ms = term.member.local.read(|cluster| {
+            let automation = cluster.automation();
+            if automation.is_paused { now_ms } else { began_ms.max(automation.changed_ms) }
+        });
         let due = [
             triggers(&term, knows_peers),
             reboots(&term, led_since_ms),
