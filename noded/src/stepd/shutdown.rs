@@ -31,6 +31,12 @@ impl StepState {
         *self.was_terminated.borrow()
     }
 
+    /// Returns at once if there is no shutdown.
+    pub(super) async fn while_shutting_down(&self) {
+        // The sender lives in `self`, so this cannot fail.
+        let _ = self.was_terminated.subscribe().wait_for(|was_terminated| !was_terminated).await;
+    }
+
     /// Returns a moment after SIGTERM.
     pub(super) async fn until_shutdown(&self) {
         // The sender lives in `self`, so this cannot fail.

@@ -230,6 +230,12 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
     {
         warn!("{}: the end of the labelled output may not have reached its files", state.title);
     }
+    // A shell ends at the SIGTERM of a shutdown, while its program still saves its state. systemd limits this wait.
+    tokio::select! {
+        biased;
+        () = state.while_shutting_down() => {}
+        () = until_none_lives(state, &mut children) => {}
+    }
     state.report_oom_kills(plan.tasks.len());
     epilog::remove_containers(state, &context, &mut children).await;
     epilog::run_all(state, &context, &mut children).await;
