@@ -36,6 +36,11 @@ for fault in crashes:SIGABRT 'hangs:has not answered'; do
   expect 'RUNNING mixed none' "$(job_state "$JOB") $(gpu_node_state)" "a library that ${fault%:*} at the start"
   rm "$DIR/driver-${fault%:*}"
 done
+echo 18 >"$DIR/init-error"
+restart_gpu_node
+await 30 '*AutoDetect: *version*' gpu_findings
+expect 'RUNNING mixed none' "$(job_state "$JOB") $(gpu_node_state)" "a library of another version than the driver"
+rm "$DIR/init-error"
 await 30 '' gpu_findings
 
 # A child that hangs ends with its daemon.

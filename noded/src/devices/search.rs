@@ -137,11 +137,12 @@ impl DeviceSearch {
         Some(self.inventory())
     }
 
-    /// The `known` GPUs count if the library gives no answer.
+    /// The `known` GPUs count if the library gives no answer. After an error they count only while jobs may hold them.
     fn detect(&mut self, timeout: Duration, known: Vec<Detected>) {
         let Some((kind, vendors)) = auto_detect(&self.lines) else { return };
         let (gpus, failure) = match detect_gpus(kind, vendors, timeout) {
             Ok(gpus) => (self.number_and_record(gpus), None),
+            Err(LibraryError::Unusable(why)) if self.has_running_steps() => (known, Some(why)),
             Err(LibraryError::Unusable(why)) => (Vec::new(), Some(why)),
             Err(error @ LibraryError::NoAnswer(_)) => (known, Some(error.to_string())),
         };
@@ -159,12 +160,16 @@ impl DeviceSearch {
     fn number_and_record(&self, mut gpus: Vec<Detected>) -> Vec<Detected> {
         let Some(spool) = &self.spool else { return gpus };
         let recorded = self.recorded().unwrap_or_default();
-        if has_moved_gpu(&recorded, &gpus) && !orphaned_steps::supervised(spool).is_empty() {
+        if has_moved_gpu(&recorded, &gpus) && self.has_running_steps() {
             warn!("the GPUs have changed, and keep their indexes until this daemon is restarted without running jobs");
             gpus = at_recorded_indexes(recorded, &gpus);
         }
         last_start::record(&spool.join(RECORD), &(boot_id(), &gpus));
         gpus
+    }
+
+    fn has_running_steps(&self) -> bool {
+        self.spool.as_ref().is_some_and(|spool| !orphaned_steps::supervised(spool).is_empty())
     }
 
     fn plan_detection(&mut self) {
