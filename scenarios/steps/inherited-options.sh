@@ -56,3 +56,7 @@ expect 4 "$(cpus --overlap)"
 touch go
 wait $!
 expect 0 $? "--ignore-signals"
+
+# After a requeue, a step would otherwise truncate the output of the earlier run.
+must sbatch --wait --open-mode=append --wrap 'srun -o steps.out echo one; srun -o steps.out echo two'
+expect "one two" "$(words cat steps.out)" "--open-mode of the job"

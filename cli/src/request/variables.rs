@@ -92,6 +92,9 @@ impl Draft {
         if let Some(hint) = &self.client.hint {
             out.set("SLURM_HINT", hint.as_str());
         }
+        if self.client.open_mode_given {
+            out.set("SLURM_OPEN_MODE", if self.job.exec.append { "a" } else { "t" });
+        }
         if self.values.contains_key("oom-kill-step") {
             let is_on = self.job.exec.task_options.as_ref().is_some_and(|options| options.oom_kill_step);
             out.set("SLURM_OOM_KILL_STEP", u8::from(is_on).to_string());
