@@ -6,6 +6,8 @@ mod generate;
 mod grammar;
 mod release;
 mod replica;
+#[cfg(test)]
+mod restart;
 mod sample;
 mod schema;
 mod tally;

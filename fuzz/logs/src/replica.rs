@@ -66,7 +66,7 @@ impl Replica {
         (outcome, Effect { digest: self.cluster.digest(), rows: self.store.write(changes.rows) })
     }
 
-    fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         self.cluster = Cluster::new();
         for ((table, key), value) in self.store.0.iter().filter(|((table, _), _)| table.in_memory()) {
             let row = Row { table: *table, key: key.clone(), value: Some(value.clone()) };
