@@ -23,6 +23,8 @@ pub trait ConfigFollower: Send + Sync {
     fn controllers(&self) -> Vec<String>;
     /// The hardware of this node. Some of it may appear after the start.
     fn hardware(&self) -> watch::Receiver<Hardware>;
+    /// `host:port` of this node, if its name has got another address since the start.
+    fn later_address(&self) -> Option<String>;
     /// The uid of `SlurmUser`, as soon as the name service has known it.
     fn slurm_uid(&self) -> Option<u32>;
     /// The path of this host's own slurm.conf.

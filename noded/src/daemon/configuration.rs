@@ -233,9 +233,13 @@ impl Configuration {
             return None;
         }
         // Other hosts need not be able to resolve the name of a configured node.
-        let is_fixed = self.config.node(&self.node.name).is_some() && self.node.state != conf::ConfiguredState::Cloud;
-        let resolved = if is_fixed { only_address(&self.node.addr) } else { None };
+        let resolved = if self.is_fixed_node() { only_address(&self.node.addr) } else { None };
         Some(address::join(resolved.as_ref().unwrap_or(&self.node.addr), port))
+    }
+
+    /// Whether this is neither a dynamic node nor one of a cloud.
+    pub(super) fn is_fixed_node(&self) -> bool {
+        self.config.node(&self.node.name).is_some() && self.node.state != conf::ConfiguredState::Cloud
     }
 
     pub(super) fn controllers(&self, flags: &Flags) -> Vec<String> {
@@ -373,7 +377,7 @@ pub(super) fn read_own_files(path: &Path) -> Parsed {
 }
 
 /// The IPv4 address of a name, if it has exactly one and other hosts can reach that.
-fn only_address(name: &str) -> Option<String> {
+pub(super) fn only_address(name: &str) -> Option<String> {
     let mut found: Vec<_> = (name, 0).to_socket_addrs().ok()?.map(|it| it.ip()).filter(|it| it.is_ipv4()).collect();
     found.dedup();
     match found[..] {

@@ -99,6 +99,7 @@ pub(super) struct Follower {
     /// `host:port` of every controller.
     pub(super) controllers: watch::Sender<Vec<String>>,
     pub(super) slurm_uid: watch::Sender<Option<u32>>,
+    pub(super) later_address: watch::Sender<Option<String>>,
 }
 
 impl Follower {
@@ -114,6 +115,7 @@ impl Follower {
             meters,
             controllers,
             slurm_uid: watch::Sender::default(),
+            later_address: watch::Sender::default(),
             progress: Mutex::new(progress),
         }
     }
@@ -193,6 +195,10 @@ impl ConfigFollower for Follower {
 
     fn hardware(&self) -> watch::Receiver<Hardware> {
         self.started.hardware.subscribe()
+    }
+
+    fn later_address(&self) -> Option<String> {
+        self.later_address.borrow().clone()
     }
 
     fn slurm_uid(&self) -> Option<u32> {

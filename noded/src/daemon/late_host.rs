@@ -1,6 +1,7 @@
 //! Looks at the host again if it lacked something when the daemon started, because it may still have been booting.
 //!
 //! Memory and CPUs can come online later, `TmpFS` can be mounted, systemd can answer, and LDAP can bring `SlurmUser`.
+//! The name of the host can mean the address of another interface until its own is up.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,13 +14,17 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 use tracing::info;
 
-use super::configuration::Configuration;
+use super::configuration::{Configuration, only_address};
 use super::follower::Follower;
 
 const PAUSE_FIRST: Duration = Duration::from_secs(2);
 /// The pause doubles up to this time, because some hosts never get what they lack.
 const PAUSE_MAX: Duration = Duration::from_secs(60);
 
+/// Lookups of the own name, which cover the first ten minutes. No boot takes longer.
+const LOOKUPS_MAX: usize = 14;
+
+static ADDRESS: Lane = Lane::new("NodeAddr", 1);
 static HARDWARE: Lane = Lane::new("TmpFS", 1);
 static USERS: Lane = Lane::new("SlurmUser", 1);
 
@@ -48,6 +53,25 @@ pub(super) async fn hardware_loop(started: Configuration, follower: Arc<Follower
                 found.gres = std::mem::take(&mut hardware.gres);
                 *hardware = found;
             });
+        }
+    }
+}
+
+/// Registers the node again if its name gets another address than the `registered` one. A failed lookup changes nothing.
+pub(super) async fn address_loop(started: Configuration, registered: String, follower: Arc<Follower>) {
+    let Some((host, port)) = registered.rsplit_once(':') else { return };
+    let mut known = host.to_owned();
+    for pause in pauses().take(LOOKUPS_MAX) {
+        sleep(pause).await;
+        let name = started.node.addr.clone();
+        if let Ok(Some(found)) = ADDRESS.call(name.clone(), PAUSE_MAX, move || only_address(&name)).await
+            && found != known
+        {
+            info!("this host now has the address {found}, so its node registers again");
+            follower.later_address.send_replace(Some(format!("{found}:{port}")));
+            known = found;
+            // The session watches the hardware, and registers again after each notice.
+            started.hardware.send_modify(|_| ());
         }
     }
 }

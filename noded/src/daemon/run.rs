@@ -167,6 +167,11 @@ async fn serve(
     settings.config_follower = Some(follower.clone());
     device_tasks::start(configuration, search, &follower, &supervisors).await;
     tokio::spawn(late_host::hardware_loop(configuration.clone(), follower.clone()));
+    if let Some(registered) = settings.advertise.clone()
+        && configuration.is_fixed_node()
+    {
+        tokio::spawn(late_host::address_loop(configuration.clone(), registered, follower.clone()));
+    }
     tokio::spawn(late_host::cgroup_loop(supervisors.clone(), follower.clone()));
     tokio::spawn(late_host::slurm_user_loop(configuration.config.slurm_user.clone(), follower.slurm_uid.clone()));
     let of_meters = supervisors.clone();

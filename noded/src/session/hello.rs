@@ -99,6 +99,7 @@ impl Introduction {
         // If a Hello names no witnesses, the cluster keeps both the old and the new ones on record.
         let witnesses = if *self.are_witnesses_stored.borrow() { witnesses } else { None };
         let stored_config = self.config_copy.version();
+        let later_address = settings.config_follower.as_ref().and_then(|follower| follower.later_address());
         let registration = RegisterNode {
             name: settings.node_name.clone(),
             dynamic_keys: settings.dynamic_keys.clone(),
@@ -112,7 +113,7 @@ impl Introduction {
             version: settings.version.clone(),
             boot_ms: settings.boot_ms,
             start_ms: self.start_ms,
-            address: self.address.clone(),
+            address: later_address.unwrap_or_else(|| self.address.clone()),
             journal_complete: settings.journal_complete,
             attempts,
             lease_ms,
