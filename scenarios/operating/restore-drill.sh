@@ -17,6 +17,12 @@ submit alice -w n1 && running=$JOB
 submit bob -H && held=$JOB
 await_state "$running" RUNNING
 must muster snapshot save "$DIR/snapshot"
+mknod null c 1 3
+ln -s elsewhere link
+for name in null link; do
+  run muster snapshot save $name
+  expect_match "1 .*$name is not a regular file.*" "$RC $ERR" "a snapshot in place of a special file"
+done
 listed=$(sh -c "$LISTINGS")
 cancel "$held"
 

@@ -60,6 +60,12 @@ const NICE: i32 = 10;
 
 /// Writes the snapshot to a temporary file in the same directory, and renames it when it is complete.
 async fn save(reach: &Reach, file: &Path) -> u8 {
+    if file.symlink_metadata().is_ok_and(|found| !found.is_file()) {
+        return told(&format!(
+            "{} is not a regular file, and the snapshot would replace it. Name a file",
+            file.display()
+        ));
+    }
     // A failure does not matter: then it runs with normal priority.
     let _ = rustix::process::nice(NICE);
     let mut beside = file.as_os_str().to_owned();
