@@ -61,10 +61,11 @@ fn hold_text(job: &Job, holder: Option<&str>) -> String {
 pub(super) fn partition_text(name: &str, denial: Denial, rules: Option<&Partition>) -> String {
     let limit = rules.and_then(|rules| match denial {
         Denial::TimeLimit => Some(long(rules.max_time_s?.into())),
-        Denial::NodeCount => Some(match rules.max_nodes {
-            Some(most) => format!("{} to {most}", rules.min_nodes.max(1)),
-            None => format!("at least {}", rules.min_nodes),
-        }),
+        Denial::NodeCount => {
+            let least = rules.min_nodes.max(1);
+            let most = rules.max_nodes.unwrap_or(u32::MAX).min(rules.nodes.len() as u32);
+            Some(if most < least { "no job with its present nodes".to_owned() } else { format!("{least} to {most}") })
+        }
         Denial::Memory if rules.max_mem_per_node_mib != 0 => Some(format!("{}M", rules.max_mem_per_node_mib)),
         _ => None,
     });
