@@ -21,6 +21,8 @@ for script in "${scripts[@]}"; do healthy+=("$(watched --wrap "$script")"); done
 printf '%s\n' '#!/bin/sh' '#SBATCH --hang-timeout=0:08' '#SBATCH hetjob' '#SBATCH -N1' 'srun --het-group=1 -o second.out ./talk' >het.sh
 healthy+=("$(as alice sbatch --parsable het.sh)")
 healthy+=("$(watched --hang-timeout=60 --wrap 'srun --hang-timeout=0:08 true; until [ -e enough ]; do sleep 1; done')")
+healthy+=("$(watched -o copy.out --wrap 'for i in $(seq 12); do touch $MUSTER_PROGRESS_FILE; sleep 1; done
+  until [ -e enough ]; do dd if=talk of=result status=none; sleep 1; done')")
 stopped=$(watched -o stopped.out --wrap 'srun ./talk')
 await 20 'step*' cat stopped.out
 must scancel --signal=STOP "$stopped"
@@ -30,6 +32,7 @@ hung=$(watched -o hung.out --wrap './talk >gpus.log & srun sleep 1000')
 await_state "$hung" FAILED 40
 expect_part "job $hung was ended (no progress for" "$(muster status)"
 await 30 '*It is not ended, because one of its processes still writes somewhere.*' cat unclear.out
+await 30 '*It is not ended*' cat copy.out
 must scancel --signal=CONT "$stopped"
 touch enough
 for job in "${healthy[@]}" "$stopped" "$unclear"; do await 15 COMPLETED eval "sacct -nXP -j $job -o State | sort -u"; done

@@ -38,6 +38,8 @@ struct Signs {
     touched: Option<(i64, i64)>,
     /// How often that time was found changed.
     touches: u64,
+    /// The time of the last reading before that change, since the boot.
+    before_touch_ms: u64,
 }
 
 impl Progress {
@@ -74,15 +76,19 @@ impl Progress {
         let mut seen = self.seen.borrow_mut();
         let touched = touched.or(seen.touched);
         let touches = seen.touches + u64::from(touched != seen.touched);
+        let before_touch_ms = if touched == seen.touched { seen.before_touch_ms } else { seen.writers.at_ms };
+        let has_later_program = writers.newest_start_ms >= before_touch_ms;
         let frames = state.outbox.last_seq();
         let has_signalled = touched != seen.touched || frames != seen.frames || self.is_stopped.get();
         match if has_signalled { Sign::Progress } else { writers.sign_since(&seen.writers) } {
             Sign::Progress => self.restart(),
             // A program that touches the progress file again and again has said what counts.
-            Sign::Unclear if touches < 2 => self.active_at.set(Instant::now()),
-            Sign::Unclear | Sign::None => {}
+            Sign::Unclear | Sign::OtherFiles if touches < 2 => self.active_at.set(Instant::now()),
+            // It does not speak for the next command of the script, which may copy the results.
+            Sign::OtherFiles if has_later_program => self.active_at.set(Instant::now()),
+            Sign::Unclear | Sign::OtherFiles | Sign::None => {}
         }
-        *seen = Signs { frames, writers, touched, touches };
+        *seen = Signs { frames, writers, touched, touches, before_touch_ms };
     }
 
     /// A step that was stopped with `scancel --signal` does not hang.

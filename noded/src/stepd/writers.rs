@@ -34,13 +34,17 @@ const TICK_MS: u64 = 10;
 pub(super) enum Sign {
     None,
     Unclear,
+    /// A process in the foreground has written, but only to other files. That is unclear too.
+    OtherFiles,
     Progress,
 }
 
 /// One reading of all processes of a step.
 #[derive(Default)]
 pub(super) struct Writers {
-    at_ms: u64,
+    pub(super) at_ms: u64,
+    /// When the newest process in the foreground began. Both times count from the boot.
+    pub(super) newest_start_ms: u64,
     /// By pid.
     processes: BTreeMap<i32, Writer>,
     /// The positions of descriptors 1 and 2 in the foreground. Processes that share a file have the same one.
@@ -94,6 +98,7 @@ impl Writers {
         if is_background {
             self.background_cpu_ms += (14..=17).map(|field| process::stat_field(&stat, field) * TICK_MS).sum::<u64>();
         } else {
+            self.newest_start_ms = self.newest_start_ms.max(member.started.saturating_mul(TICK_MS));
             let positions = [number("fdinfo/1", "pos:"), number("fdinfo/2", "pos:")];
             self.positions.extend(positions.into_iter().flatten().filter(|position| *position != 0));
         }
@@ -117,7 +122,7 @@ impl Writers {
                 Some(written) if written == written_before => Sign::None,
                 Some(_) if writer.is_background => self.sign_of_background(is_busy),
                 Some(_) if writer.has_hidden_output => Sign::Progress,
-                Some(_) => Sign::Unclear,
+                Some(_) => Sign::OtherFiles,
             };
             strongest = strongest.max(sign);
         }
