@@ -140,6 +140,7 @@ impl Cluster {
         let rules = Rules {
             inventory: self.borrow_inventory(),
             counts_whole_cores: self.has(Feature::MemoryOfStepCores),
+            shares_last: self.has(Feature::TasksShareLast),
             rotates: command.takes_any_nodes && wanted.is_empty() && !is_interactive,
         };
         let mut nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), rules)?;

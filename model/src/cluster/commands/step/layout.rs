@@ -26,6 +26,8 @@ pub(super) struct Rules<'a> {
     pub(super) inventory: &'a Inventory,
     /// `Feature::MemoryOfStepCores`.
     pub(super) counts_whole_cores: bool,
+    /// `Feature::TasksShareLast`.
+    pub(super) shares_last: bool,
     /// The user has left the choice of nodes to the cluster.
     pub(super) rotates: bool,
 }
@@ -54,7 +56,10 @@ fn place(spec: &StepSpec, want: &Want, rooms: &[Room], rotation: Option<&Rotatio
     if let (each @ 1.., [gpus]) = (want.sizing.ntasks_per_gpu, &shares[..]) {
         slots.iter_mut().zip(gpus).for_each(|(slots, gpus)| *slots = each.saturating_mul(*gpus).min(*slots));
     }
-    let counts = count_tasks(spec, &slots)?;
+    let counts = match count_unshared_first(spec, want, &chosen, &slots) {
+        Some(counts) => counts,
+        None => count_tasks(spec, &slots)?,
+    };
     if counts.iter().any(|count| *count > TASKS_ON_NODE_MAX) {
         let why = format!("a step may have {TASKS_ON_NODE_MAX} tasks on one node");
         return Err(Refusal::new(errno::ESLURM_BAD_TASK_COUNT, why));
@@ -104,7 +109,7 @@ fn fill_in(job: &Job, spec: &mut StepSpec, rooms: &[Room], named: bool, rules: R
     let block_cores = cores::is_block(&spec.distribution, rules.inventory.select);
     let memory_cpus = memory_cpus(spec, rules);
     let devices = Devices::of(spec, request, &rules.inventory.uncounted_gres)?;
-    Ok(Want { nodes, takes_all_cores, memory_cpus, block_cores, sizing, devices })
+    Ok(Want { nodes, takes_all_cores, memory_cpus, shares_last: rules.shares_last, block_cores, sizing, devices })
 }
 
 fn memory_cpus(spec: &StepSpec, rules: Rules) -> MemoryCpus {
@@ -170,6 +175,25 @@ fn choose<'a>(
     open.truncate(want.nodes);
     open.sort_unstable();
     Ok(open.into_iter().map(|(at, slots)| (&rooms[at], slots)).collect())
+}
+
+/// With `--overcommit` or `--ntasks-per-core`, a node takes more tasks than it has CPUs or cores for. As in Slurm, it
+/// gets those only when all nodes are full. `None`: the usual rule holds.
+fn count_unshared_first(spec: &StepSpec, want: &Want, rooms: &[&Room], slots: &[u32]) -> Option<Vec<u32>> {
+    let may_share = spec.overcommit || want.sizing.ntasks_per_core != 0;
+    let is_even = matches!(turn(&spec.distribution), Turn::Tasks(1 | u32::MAX)) && !is_packed(spec);
+    if !(want.shares_last && may_share && is_even) {
+        return None;
+    }
+    let unshared =
+        Vec::from_iter(rooms.iter().zip(slots).map(|(room, slots)| room.unshared_slots(spec, want).min(*slots)));
+    let first = deal_out(spec.ntasks, &unshared, 1);
+    let left = spec.ntasks.checked_sub(first.iter().sum())?;
+    // `deal_out` gives each node at least one, so each gets one more here, which is taken off again.
+    let spare = Vec::from_iter(slots.iter().zip(&first).map(|(slots, first)| (slots - first).saturating_add(1)));
+    let more = deal_out(left + rooms.len() as u32, &spare, 1);
+    let counts = Vec::from_iter(first.iter().zip(more).map(|(first, more)| first + more - 1));
+    if counts.iter().sum::<u32>() == spec.ntasks { Some(counts) } else { None }
 }
 
 /// The tasks of each node. Block is as even as cyclic, unless it has `Pack`.

@@ -14,6 +14,8 @@ pub(super) struct Want {
     pub(super) nodes: usize,
     pub(super) takes_all_cores: bool,
     pub(super) memory_cpus: MemoryCpus,
+    /// Tasks share a CPU or a core only when all nodes are full.
+    pub(super) shares_last: bool,
     /// Cores are not dealt over the sockets.
     pub(super) block_cores: bool,
     pub(super) sizing: StepSizing,
@@ -63,10 +65,23 @@ impl<'a> Room<'a> {
         if cores == 0 || (want.takes_all_cores && self.free.cores != self.all.cores) {
             return 0;
         }
-        let cpus = (cores * self.threads(want)).min(self.allocation.task_cpus().max(cores));
-        let by_cpus = if spec.overcommit { u32::MAX } else { cpus / spec.cpus_per_task };
+        let by_cpus = if spec.overcommit { u32::MAX } else { self.free_cpus(want) / spec.cpus_per_task };
         let by_option = if spec.ntasks_per_node == 0 { u32::MAX } else { spec.ntasks_per_node };
         by_cpus.min(by_option).min(self.device_slots(want))
+    }
+
+    /// The tasks that get their own CPUs within `--ntasks-per-core`, and at least one.
+    pub(super) fn unshared_slots(&self, spec: &StepSpec, want: &Want) -> u32 {
+        let by_cores = match want.sizing.ntasks_per_core {
+            0 => u32::MAX,
+            each => each.saturating_mul(self.free.cores.len()),
+        };
+        (self.free_cpus(want) / spec.cpus_per_task).min(by_cores).max(1)
+    }
+
+    fn free_cpus(&self, want: &Want) -> u32 {
+        let cores = self.free.cores.len();
+        (cores * self.threads(want)).min(self.allocation.task_cpus().max(cores))
     }
 
     /// The most tasks for which the free devices suffice.
