@@ -6,7 +6,8 @@ SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/hosts.sh"
 unset SCENARIO_KILL_LEADER
-install_hosts ReturnToService=1
+# A node without its spool is refused for four heartbeats, and tries again up to 15 s later. It must not be lost meanwhile.
+install_hosts ReturnToService=1 SlurmdTimeout=90
 found_cluster
 
 advised 'FAILED nodes n\[1-4\]: has never registered' \
