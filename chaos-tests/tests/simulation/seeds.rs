@@ -86,6 +86,12 @@ fn healthy_jobs_outlast_the_outage_of_a_rack_a_room_and_a_service() {
     assert!(count(&said, "leases that froze work") > 0, "{said}");
 }
 
+/// With this seed, all but three of the stalled jobs go on before the first one is overdue.
+#[test]
+fn the_last_jobs_outlast_a_service_that_returns_just_before_their_timeout() {
+    once(1_436_199_339, &["--outages"]);
+}
+
 #[test]
 fn a_thousand_nodes_return_without_log_entries_and_none_is_lost_in_a_storm() {
     let said = once(first_seed(), &["--crowd", "--nodes", "1000"]);

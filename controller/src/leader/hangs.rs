@@ -71,11 +71,12 @@ fn measure(term: &Term, cluster: &Cluster, job: &Job, counted: Stall, now_ms: u6
 }
 
 async fn end_if_hung(term: &Term, judge: &mut StallJudge, job: &Measurement, stalls: &Stalls) {
+    let suspicion = Suspicion::of_job(AutomaticRule::Hang, job.sluid);
+    let suspicion = judge.compare(term, suspicion, job.silence, stalls, job.timeout_ms);
     let has_lasted = |stall: Stall, timeout_ms| stall.and(job.counted).length_ms() >= timeout_ms;
     if !job.may_hang || !has_lasted(job.without_progress, job.timeout_ms) {
         return;
     }
-    let suspicion = Suspicion::of_job(AutomaticRule::Hang, job.sluid);
     if !has_lasted(job.silence, job.timeout_ms) {
         // If the last write is older, the job will probably be ended soon, and its user must not read the opposite.
         if !has_lasted(job.silence, job.timeout_ms / 2) {
@@ -83,7 +84,6 @@ async fn end_if_hung(term: &Term, judge: &mut StallJudge, job: &Measurement, sta
         }
         return;
     }
-    let suspicion = suspicion.among(stalls.count_alike(job.silence, job.timeout_ms));
     if judge.permits(term, suspicion, job.silence, job.timeout_ms).await {
         let end = EndHungJob { sluid: job.sluid, attempt: job.attempt, quiet_ms: job.silence.from_ago_ms };
         tracing::info!(job = %term.job_text(end.sluid), quiet_ms = end.quiet_ms, "a job makes no progress");

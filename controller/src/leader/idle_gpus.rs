@@ -41,11 +41,11 @@ pub(super) async fn run(term: Term) {
         let warn_ms = warn_s.saturating_mul(1_000);
         let grace_ms = u64::from(grace_s) * 1_000;
         for job in &jobs {
+            let suspicion = Suspicion::of_job(AutomaticRule::IdleGpus, job.sluid);
+            let suspicion = judge.compare(&term, suspicion, job.idle, &stalls, warn_ms.saturating_add(grace_ms));
             let is_due = match job.since_warning {
                 None => job.idle.length_ms() >= warn_ms,
                 Some(waited) if grace_ms != 0 && waited.length_ms() >= grace_ms => {
-                    let alike = stalls.count_alike(job.idle, warn_ms.saturating_add(grace_ms));
-                    let suspicion = Suspicion::of_job(AutomaticRule::IdleGpus, job.sluid).among(alike);
                     judge.permits(&term, suspicion, job.idle, grace_ms).await
                 }
                 Some(_) => false,
