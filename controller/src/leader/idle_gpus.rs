@@ -25,6 +25,14 @@ struct IdleJob {
     since_warning: Option<Stall>,
 }
 
+impl IdleJob {
+    /// The present `warn_ms` counts, also if it was raised after the warning. Like jobs are counted by that time too.
+    fn is_overdue(&self, warn_ms: u64, grace_ms: u64) -> bool {
+        let has_had_grace = self.since_warning.is_some_and(|waited| waited.length_ms() >= grace_ms);
+        grace_ms != 0 && has_had_grace && self.idle.length_ms() >= warn_ms.saturating_add(grace_ms)
+    }
+}
+
 pub(super) async fn run(term: Term) {
     let mut judge = StallJudge::new();
     loop {
@@ -45,7 +53,7 @@ pub(super) async fn run(term: Term) {
             let suspicion = judge.compare(&term, suspicion, job.idle, &stalls, warn_ms.saturating_add(grace_ms));
             let is_due = match job.since_warning {
                 None => job.idle.length_ms() >= warn_ms,
-                Some(waited) if grace_ms != 0 && waited.length_ms() >= grace_ms => {
+                Some(_) if job.is_overdue(warn_ms, grace_ms) => {
                     judge.permits(&term, suspicion, job.idle, grace_ms).await
                 }
                 Some(_) => false,
@@ -98,4 +106,18 @@ async fn act(term: &Term, job: &IdleJob, grace_s: u32) {
     tracing::info!(job = %term.job_text(job.sluid), idle_ms = action.idle_ms, "{what}");
     // The next round derives it again.
     let _ = term.member.proposer.propose_as_leader(command::Body::ActOnIdleGpus(action)).await;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_warned_job_is_overdue_only_by_the_present_times() {
+        let job = IdleJob { sluid: 1, attempt: 1, idle: Stall::since(70), since_warning: Some(Stall::since(10)) };
+        assert!(job.is_overdue(60, 10));
+        assert!(!job.is_overdue(600, 10), "the time until the warning was raised");
+        assert!(!job.is_overdue(30, 20), "the grace time is not over");
+        assert!(!job.is_overdue(60, 0), "the site only warns");
+    }
 }
