@@ -84,6 +84,12 @@ impl Draft {
         (options != TaskOptions::default()).then(|| Box::new(options))
     }
 
+    /// Whether `--gres-flags` lets each task open all GPUs of its step.
+    pub(crate) fn allows_task_sharing(&self) -> bool {
+        let Some(Some(flags)) = self.values.get("gres-flags") else { return false };
+        flags.split(',').any(|flag| flag.eq_ignore_ascii_case("allow-task-sharing"))
+    }
+
     /// Their variables. srun reads `SLURM_MEM_BIND` of its job.
     pub(super) fn name_task_options(&self, out: &mut Variables) {
         let Some(options) = &self.job.exec.task_options else { return };

@@ -79,6 +79,7 @@ impl Call<'_> {
         spec.exec.environment = reference.or(spec.exec.environment);
         let (program, reference) = self.store_blob(owner, long, Purpose::Step).await?;
         spec.program = reference;
+        spec.isolates_gpus &= self.has(Feature::TaskDevices);
         let knows_first_task = request.knows_first_task && self.has(Feature::TopologyRanks);
         let mut step =
             CreateStep { sluid, spec: Some(spec), environment, program, knows_first_task, ..CreateStep::default() };

@@ -115,7 +115,7 @@ fn set_flag(request: &mut Request, flag: &str) -> Result<(), OptionError> {
     match flag.to_ascii_lowercase().as_str() {
         "enforce-binding" => request.options_mut().set_gres_binding(GresBinding::Enforced),
         "disable-binding" => request.options_mut().set_gres_binding(GresBinding::Disabled),
-        // Both always hold: each task can open all devices of its step, and several may use one shared GPU.
+        // srun reads the first for its step. The second always holds: several tasks may use one shared GPU.
         "allow-task-sharing" | "multiple-tasks-per-sharing" => {}
         // The commands warn that it has no effect.
         "one-task-per-sharing" => {}

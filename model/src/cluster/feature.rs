@@ -149,6 +149,7 @@ features! {
     LaterSettings = 12, "The files may have the settings of Slurm 26.11.";
     OwnerReleasesLogin = 12, "The owner can release a job that was held because its login failed.";
     FilterVersions = 12, "A version that only has a changed `job_submit.lua` keeps the changes of `scontrol update`.";
+    TaskDevices = 12, "With `ConstrainDevices`, a task can open only the GPUs that it is bound to.";
     TasksShareLast = 12, "With `--overcommit` or `--ntasks-per-core`, a step fills all its nodes before tasks share a CPU or core.";
 }
 

@@ -25,6 +25,7 @@ use super::tasks::Task;
 use super::{debugger, mpi, narration};
 use crate::host::{launch_error, shortage};
 use crate::spool::script;
+use crate::step_protocol::confinement::Cgroups;
 use crate::step_protocol::messages::EXIT_CODE_1;
 
 /// How long the profile of a login may run, seconds. Slurm waits as long.
@@ -98,7 +99,7 @@ pub(super) async fn start_tasks(state: &Rc<StepState>, context: &TaskContext<'_>
         write_script(state, order, context.plan)?;
     }
     if let Some(cgroups) = state.launch.cgroups() {
-        cgroups.create(context.plan.tasks.len()).map_err(|e| StartFailure::of_node("cannot make cgroups", &e))?;
+        make_cgroups(cgroups, context).map_err(|e| StartFailure::of_node("cannot make cgroups", &e))?;
     }
     // Before plug-ins copy it into a container. A job's own namespace is entered later, by each task.
     if state.launch.namespace.is_empty() {
@@ -127,6 +128,15 @@ pub(super) async fn start_tasks(state: &Rc<StepState>, context: &TaskContext<'_>
         }
     }
     Ok(readers)
+}
+
+fn make_cgroups(cgroups: &Cgroups, context: &TaskContext<'_>) -> io::Result<()> {
+    cgroups.create(context.plan.tasks.len())?;
+    for task in &context.plan.tasks {
+        let files = context.plan.gpus.denied_files(task.local, context.enclosure.cores(task));
+        cgroups.deny_to_task(task.local, &files)?;
+    }
+    Ok(())
 }
 
 fn write_script(state: &StepState, order: &LaunchStep, plan: &Plan) -> Result<(), StartFailure> {

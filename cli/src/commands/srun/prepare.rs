@@ -250,6 +250,7 @@ fn request_devices(spec: &mut StepSpec, draft: &Draft, inside: &Inside) -> Resul
     if spec.gpu_bind.is_empty() && per_task != 0 && !draft.client.interactive {
         spec.gpu_bind = format!("per_task:{per_task}");
     }
+    spec.isolates_gpus = !spec.gpu_bind.is_empty() && !draft.client.interactive && !draft.allows_task_sharing();
     Ok(())
 }
 

@@ -24,6 +24,12 @@ impl Cgroups {
         })
     }
 
+    /// Keeps one task from devices that its step has.
+    pub(crate) fn deny_to_task(&self, local: usize, files: &[String]) -> io::Result<()> {
+        let Some(hierarchy) = self.with(DEVICES) else { return Ok(()) };
+        devices::deny(&self.of_task(hierarchy, local), hierarchy.is_unified, files)
+    }
+
     fn create_groups(&self, hierarchy: &Hierarchy) -> io::Result<()> {
         let mut path = PathBuf::from(&hierarchy.base);
         for group in &self.groups {

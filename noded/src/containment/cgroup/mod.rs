@@ -3,7 +3,7 @@
 //! ```text
 //! BASE/slurm/uid_1000/job_12/step_0/task_3          version 1, in each hierarchy
 //! BASE/slurmstepd.scope/SLUID/step_0/user/task_3    version 2
-//!      │                │            │    └── counters: memory, processor time, OOM kills
+//!      │                │            │    └── counters: memory, processor time, OOM kills; the GPUs of other tasks
 //!      │                │            └── memory, swap, cores, devices; freeze, kill
 //!      │                └── memory, swap, pids
 //!      └── pids

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use nix::libc;
 
 use super::files::{pids, tree, write};
-use super::{CPUACCT, FREEZER, MEMORY};
+use super::{CPUACCT, DEVICES, FREEZER, MEMORY};
 use crate::containment::process::Process;
 use crate::containment::search::Search;
 use crate::step_protocol::confinement::{Cgroups, Hierarchy};
@@ -22,10 +22,11 @@ impl Cgroups {
         [&hierarchy.base].into_iter().chain(self.groups.iter().map(|group| &group.name)).collect()
     }
 
-    /// A task has a group of its own where something is counted, and in version 2, where only leaves have processes.
+    /// A task has a group of its own where something is counted or denied, and in version 2, where only leaves have
+    /// processes.
     pub(super) fn of_task(&self, hierarchy: &Hierarchy, local: usize) -> PathBuf {
         let step = self.of_step(hierarchy);
-        let has_own = hierarchy.is_unified || hierarchy.has(MEMORY) || hierarchy.has(CPUACCT);
+        let has_own = hierarchy.is_unified || hierarchy.has(MEMORY) || hierarchy.has(CPUACCT) || hierarchy.has(DEVICES);
         if has_own { step.join(format!("task_{local}")) } else { step }
     }
 

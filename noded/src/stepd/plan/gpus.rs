@@ -8,6 +8,7 @@ use muster_proto::durable::Device;
 use muster_proto::wire::LaunchStep;
 
 use super::environment::Environment;
+use crate::containment::cgroup::DEVICES;
 use crate::step_protocol::messages::Launch;
 
 const SHARDS_ON_NODE: &str = "SLURM_SHARDS_ON_NODE";
@@ -23,10 +24,13 @@ pub(crate) struct StepGpus {
     /// `None`: each task sees all.
     bind: Option<GpuBind>,
     is_verbose: bool,
+    /// A task cannot open the GPUs that it is not bound to.
+    is_isolated: bool,
     /// Of the step.
     cores: BitSet,
 }
 
+#[derive(Clone)]
 struct Gpu {
     /// As the libraries of the tasks count. They skip the GPUs that they cannot open.
     number: u32,
@@ -61,8 +65,12 @@ impl StepGpus {
         };
         let bind = order.spec.as_ref().map_or("", |spec| &spec.gpu_bind);
         let mps_of_gpu = order.facts.as_ref().filter(|_| count(MPS) != 0).map_or(0, |facts| facts.mps_of_gpu);
+        let gpus: Vec<Gpu> = indices.iter().zip(0..).map(gpu).collect();
+        let can_deny = launch.cgroups().is_some_and(|cgroups| cgroups.with(DEVICES).is_some())
+            && gpus.iter().all(|gpu| !gpu.device.files.is_empty());
         Self {
-            gpus: indices.iter().zip(0..).map(gpu).collect(),
+            gpus,
+            is_isolated: can_deny && order.spec.as_ref().is_some_and(|spec| spec.isolates_gpus),
             listed_in: if launch.step == StepId::BATCH.0 { "SLURM_JOB_GPUS" } else { STEP_GPUS },
             shards: count(SHARD),
             mps_percent: count(MPS).saturating_mul(100).checked_div(mps_of_gpu).map(|percent| percent.max(1)),
@@ -78,7 +86,7 @@ impl StepGpus {
             unset(env);
             env.retain(|name, _| name != SHARDS_ON_NODE && name != MPS_PERCENTAGE);
         }
-        self.set(env, &self.gpus.iter().collect::<Vec<_>>());
+        self.set(env, &self.gpus);
         let percent = self.mps_percent.unwrap_or(0);
         let counts = [(GPUS_ON_NODE, self.gpus.len() as u64), (SHARDS_ON_NODE, self.shards), (MPS_PERCENTAGE, percent)];
         env.extend(
@@ -88,21 +96,45 @@ impl StepGpus {
 
     /// Narrows them for one task. `cores`: those that it is bound to; `None`: all of the step.
     pub(crate) fn bind(&self, env: &mut Environment, local: usize, cores: Option<BitSet>) -> GpuNotices {
-        let Some(bind) = self.bind.as_ref().filter(|_| !self.gpus.is_empty()) else { return GpuNotices::default() };
-        let cores = cores.as_ref().unwrap_or(&self.cores);
-        let is_near = |number| {
-            self.gpus.iter().any(|gpu| gpu.number == number && BitSet::from_bytes(&gpu.device.cores).intersects(cores))
-        };
-        let numbers = bind.of_task(local, &self.gpus.iter().map(|gpu| gpu.number).collect::<Vec<_>>(), is_near);
-        let is_outside = numbers.is_empty();
-        let mut own: Vec<&Gpu> = self.gpus.iter().filter(|gpu| numbers.contains(&gpu.number)).collect();
-        own.extend(self.gpus.first().filter(|_| is_outside));
+        let Some((mut own, is_outside)) = self.of_task(local, cores) else { return GpuNotices::default() };
+        if self.is_isolated {
+            // Its libraries count from 0. Slurm gives it the first indexes of the step too.
+            for ((gpu, first), number) in own.iter_mut().zip(&self.gpus).zip(0..) {
+                gpu.number = number;
+                gpu.device.index = first.device.index;
+            }
+        }
         unset(env);
         self.set(env, &own);
         GpuNotices { is_outside, verbose: self.is_verbose.then(|| self.describe(&own)) }
     }
 
-    fn set(&self, env: &mut Environment, gpus: &[&Gpu]) {
+    /// The files of the step's GPUs that this task may not open. MIG devices of one GPU have a file in common.
+    pub(crate) fn denied_files(&self, local: usize, cores: Option<BitSet>) -> Vec<String> {
+        if !self.is_isolated {
+            return Vec::new();
+        }
+        let Some((own, _)) = self.of_task(local, cores) else { return Vec::new() };
+        let all = self.gpus.iter().flat_map(|gpu| &gpu.device.files);
+        all.filter(|file| own.iter().all(|gpu| !gpu.device.files.contains(file))).cloned().collect()
+    }
+
+    /// Returns the GPUs of a bound task, and whether it has got the first one because its binding names none.
+    fn of_task(&self, local: usize, cores: Option<BitSet>) -> Option<(Vec<Gpu>, bool)> {
+        let bind = self.bind.as_ref()?;
+        let first = self.gpus.first()?;
+        let cores = cores.as_ref().unwrap_or(&self.cores);
+        let is_near = |number| {
+            self.gpus.iter().any(|gpu| gpu.number == number && BitSet::from_bytes(&gpu.device.cores).intersects(cores))
+        };
+        let numbers = bind.of_task(local, &self.gpus.iter().map(|gpu| gpu.number).collect::<Vec<_>>(), is_near);
+        if numbers.is_empty() {
+            return Some((vec![first.clone()], true));
+        }
+        Some((self.gpus.iter().filter(|gpu| numbers.contains(&gpu.number)).cloned().collect(), false))
+    }
+
+    fn set(&self, env: &mut Environment, gpus: &[Gpu]) {
         if !gpus.is_empty() {
             env.insert(self.listed_in.to_owned(), list(gpus, Gpu::index));
         }
@@ -113,13 +145,14 @@ impl StepGpus {
         }
     }
 
-    fn describe(&self, own: &[&Gpu]) -> String {
+    fn describe(&self, own: &[Gpu]) -> String {
         let bit = |number| 1_u128.checked_shl(number).unwrap_or(0);
         let usable: u128 = own.iter().map(|gpu| bit(gpu.number)).sum();
         let all: u128 = self.gpus.iter().map(|gpu| bit(gpu.device.index)).sum();
+        let counted = if self.is_isolated { self.gpus.len() } else { 0 };
         let (global, local) = (list(own, Gpu::index), list(own, Gpu::visible));
         format!(
-            "gpu-bind: usable_gres={usable:#X}; bit_alloc={all:#X}; local_inx=0; global_list={global}; local_list={local}"
+            "gpu-bind: usable_gres={usable:#X}; bit_alloc={all:#X}; local_inx={counted}; global_list={global}; local_list={local}"
         )
     }
 }
@@ -134,8 +167,8 @@ impl Gpu {
     }
 }
 
-fn list(gpus: &[&Gpu], text: fn(&Gpu) -> String) -> String {
-    gpus.iter().copied().map(text).collect::<Vec<_>>().join(",")
+fn list(gpus: &[Gpu], text: fn(&Gpu) -> String) -> String {
+    gpus.iter().map(text).collect::<Vec<_>>().join(",")
 }
 
 fn unset(env: &mut Environment) {
