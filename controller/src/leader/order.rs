@@ -6,12 +6,13 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::step::StepId;
 use muster_dialect::tres::{GPU, MPS, is_part_of_gpu};
 use muster_dialect::{cpus_per_node, hostlist};
 use muster_fields::interruption::{self, story};
 use muster_model::cluster::dispatch::{NodeOrder, launched_when_prepared};
-use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
+use muster_model::cluster::{BlobKey, Cluster, Feature, Job, began_ms};
 use muster_model::resources::{BitSet, UNLIMITED, array, gres_kind};
 use muster_proto::durable::{Attempt, BlobRef, FaultKind, JobKind, JobSpec, NodeAllocation, StepNode, StepSpec};
 use muster_proto::wire::{
@@ -277,6 +278,7 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
         sluid: row.sluid,
         feature_level: cluster.meta().feature_level,
         freezes: cluster.freezes_steps(),
+        cpu_bind: cpu_bind(cluster, attempt, &partition).to_string(),
         whole_nodes: attempt.allocation.as_ref().is_some_and(|it| it.whole_nodes),
         whole_leaves: attempt.allocation.as_ref().is_some_and(|it| it.exclusive_topology.is_some()),
         user_nodes: attempt
@@ -303,6 +305,21 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
         def_mem_per_node_mib: memory.per_node_mib,
         ..AttemptFacts::default()
     }
+}
+
+/// The job's nodes decide if those that have a `CpuBind` agree. Otherwise its partition does.
+fn cpu_bind(cluster: &Cluster, attempt: &Attempt, partition: &str) -> DefaultBind {
+    if !cluster.has(Feature::CpuBind) {
+        return DefaultBind::default();
+    }
+    let nodes = allocations(attempt).filter_map(|share| cluster.nodes.get(share.node));
+    let mut of_nodes = nodes.map(|node| node.cpu_bind()).filter(|bind| bind.is_set());
+    if let Some(first) = of_nodes.next()
+        && of_nodes.all(|bind| bind == first)
+    {
+        return first;
+    }
+    cluster.partitions.get(partition).map(|it| it.cpu_bind).unwrap_or_default()
 }
 
 fn allocations(attempt: &Attempt) -> impl Iterator<Item = &NodeAllocation> {

@@ -161,6 +161,7 @@ fn info(
         active_features: node.active_features().into_owned(),
         gres: node_gres::configured(node),
         weight: node.weight(),
+        cpu_bind: node.cpu_bind().0,
         alloc_cpus: node.allocated_cpus(),
         alloc_mem_mib: node.allocated_mem_mib(),
         alloc_gres: node_gres::used(node),

@@ -126,6 +126,9 @@ fn keys(context: &DisplayContext, partition: &Partition) -> BTreeMap<String, Str
         ("MaxMemPerNode", memory(partition.max_mem_per_node_mib)),
         ("TRESBillingWeights", partition.billing_weights.as_ref().map_or_else(String::new, |it| it.text.clone())),
     ];
+    if partition.cpu_bind.is_set() {
+        keys.insert("CpuBind".to_owned(), partition.cpu_bind.to_string());
+    }
     if let Some(over_ms) = partition.over_time_limit_ms {
         let minutes = over_ms.map_or_else(|| "UNLIMITED".to_owned(), |ms| (ms / 60_000).to_string());
         keys.insert("OverTimeLimit".to_owned(), minutes);

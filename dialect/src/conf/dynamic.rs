@@ -15,7 +15,7 @@ const NODE_KEYS_BYTES_MAX: usize = 4_096;
 /// Dynamic nodes that one line creates: one entry of the log writes a row for each.
 const NODES_OF_LINE_MAX: usize = 4_096;
 /// Apply refuses these keys for a dynamic node, so allowing one needs a feature level.
-const ONLY_IN_FILES: [&str; 2] = ["CpuSpecList", "Parameters"];
+const ONLY_IN_FILES: [&str; 3] = ["CpuBind", "CpuSpecList", "Parameters"];
 
 /// One line, by keys in the spelling of slurm.conf(5).
 pub type NodeKeys = BTreeMap<String, String>;

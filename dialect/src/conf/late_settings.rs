@@ -107,6 +107,9 @@ const ALL: &[LateSetting] = &[
     key("bf_max_job_user_part", 12, |config| config.scheduler_parameters.contains_key("bf_max_job_user_part"))
         .at_once(),
     key("ConstrainDevices for each task", 12, |config| config.cgroup.constrain_devices),
+    key("CpuBind", 12, |config| {
+        config.nodes.iter().any(|it| it.cpu_bind.is_set()) || config.partitions.iter().any(|it| it.cpu_bind.is_set())
+    }),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

@@ -10,6 +10,7 @@ use super::keys;
 use super::lexer::Pair;
 use super::node_gres::{self, NodeGres};
 use super::power::PowerTimes;
+use crate::binding::DefaultBind;
 use crate::hostlist;
 
 /// All NodeName lines together, repeats counted, may name this many: a file of repeats must not take minutes to refuse.
@@ -47,6 +48,7 @@ pub struct NodeConf {
     pub tmp_disk_mib: u64,
     pub mem_spec_limit_mib: u64,
     pub core_spec_count: u32,
+    pub cpu_bind: DefaultBind,
     pub cpu_spec_list: Option<String>,
     /// More words of `SlurmdParameters`. Only the node daemon reads them.
     pub parameters: Vec<String>,
@@ -247,6 +249,7 @@ fn template(first: &str, fields: &Fields, around: &Surroundings<'_>, findings: &
         real_memory_mib: fields.number("RealMemory").unwrap_or(1),
         tmp_disk_mib: fields.number("TmpDisk").unwrap_or(0),
         mem_spec_limit_mib: fields.number("MemSpecLimit").unwrap_or(0),
+        cpu_bind: fields.text("CpuBind").and_then(DefaultBind::parse).unwrap_or_default(),
         core_spec_count: fields.number_u32("CoreSpecCount").unwrap_or(0),
         cpu_spec_list: fields.text("CpuSpecList").map(str::to_string),
         parameters: fields.list("Parameters").unwrap_or_default(),

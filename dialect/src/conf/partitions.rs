@@ -8,6 +8,7 @@ use super::lexer::Pair;
 use super::node_sets::{Members, names_all};
 use super::power::PowerTimes;
 use super::value::Value;
+use crate::binding::DefaultBind;
 use crate::time::TimeLimit;
 use crate::tres::TresWeights;
 
@@ -109,6 +110,7 @@ pub struct PartitionConf {
     pub priority_job_factor: u32,
     pub over_subscribe: OverSubscribe,
     pub power_down_on_idle: bool,
+    pub cpu_bind: DefaultBind,
     pub exclusive_user: bool,
     pub exclusive_topo: bool,
     /// `None`: the default one.
@@ -235,6 +237,7 @@ fn partition(
         priority_tier: fields.number_u32("PriorityTier").or(priority).unwrap_or(1),
         priority_job_factor: fields.number_u32("PriorityJobFactor").or(priority).unwrap_or(1),
         over_subscribe,
+        cpu_bind: fields.text("CpuBind").and_then(DefaultBind::parse).unwrap_or_default(),
         power_down_on_idle: yes("PowerDownOnIdle"),
         exclusive_user: yes("ExclusiveUser") || exclusive == "USER",
         exclusive_topo: exclusive == "TOPO",

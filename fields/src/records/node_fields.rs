@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::state::PartitionState;
 use muster_dialect::{SLURM_VERSION, hostlist};
 use muster_proto::durable::{NodeBase, reboot::Next};
@@ -185,6 +186,7 @@ pub(crate) const NODE_SHOWN: &[Field<Line>] = &[
         number(n.info.cpus.saturating_sub(n.info.core_spec * n.info.threads_per_core.max(1)))
     })
     .json("effective_cpus", Number),
+    node_name("CpuBind", "", |n| made(DefaultBind(n.info.cpu_bind).to_string())),
     node_name("CurrentWatts", "", |n| number(n.row.energy().watts)).json("energy/current_watts", Set),
     node_name("InletCelsius", "", |n| n.row.inlet_celsius.map_or(Value::Absent, number)),
     node_name("InstanceId", "", |n| text(n.row.instance_id.as_deref().unwrap_or_default())).json("instance_id", Text),

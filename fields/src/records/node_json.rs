@@ -29,7 +29,7 @@ pub(crate) const OF_NODE: &[Field<Line>] = &[
     node("alloc_idle_cpus", Number, |n| number(n.info.cpus.saturating_sub(n.info.alloc_cpus))),
     empty("burstbuffer_network_address", Text),
     empty("cert_flags", Words).since(43),
-    empty("cpu_binding", Number),
+    node("cpu_binding", Number, |n| number(n.info.cpu_bind)),
     node("cpu_load", Number, |n| number(load(&n.info))),
     empty("energy/base_consumed_energy", Number),
     node("energy/consumed_energy", Number, |n| number(n.row.energy().joules)),

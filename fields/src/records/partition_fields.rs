@@ -1,5 +1,6 @@
 //! The fields of a partition, for `scontrol show partition` and JSON.
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::variables;
 use muster_proto::wire::PartitionInfo;
 
@@ -29,6 +30,7 @@ pub(crate) const FIELDS: &[Field<Line>] = &[
     setting("AllowGroups").or("ALL").json("groups/allowed", Text),
     setting("AllowQos").json("qos/allowed", Text),
     setting("Alternate").json("alternate", Text),
+    setting("CpuBind"),
     field("Default", |p| text(if p.is_default { "YES" } else { "NO" })),
     field("DefaultTime", |p| p.default_time_s.map_or(Value::Absent, limit)).or("NONE").json("defaults/time", Optional),
     setting("DefMemPerCPU").json("defaults/partition_memory_per_cpu", Optional),
@@ -84,8 +86,8 @@ pub(crate) const FIELDS: &[Field<Line>] = &[
     .since(45),
     field("", |p| key(p, "SelectTypeParameters")).json("select_type", Words).until(44),
     empty("cluster", Text),
-    empty("cpus/task_binding", Number).until(44),
-    empty("cpus/task_binding", Words).since(45),
+    field("", |p| number(cpu_bind(p).0)).json("cpus/task_binding", Number).until(44),
+    field("", |p| made(cpu_bind(p).flags())).json("cpus/task_binding", Words).since(45),
     empty("defaults/job", Text),
     empty("defaults/memory_per_cpu", Number),
     empty("maximums/cpus_per_socket", Bound),
@@ -110,6 +112,10 @@ fn exclusive(partition: &PartitionInfo) -> Value<'_> {
         is(partition, "OverSubscribe", "EXCLUSIVE"),
         is(partition, "ExclusiveUser", "YES"),
     ))
+}
+
+fn cpu_bind(partition: &PartitionInfo) -> DefaultBind {
+    partition.keys.get("CpuBind").and_then(|words| DefaultBind::parse(words)).unwrap_or_default()
 }
 
 fn is_forced(partition: &PartitionInfo) -> bool {

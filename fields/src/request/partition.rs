@@ -1,5 +1,6 @@
 //! A partition as the REST API describes it. Its members become the keys of `scontrol update`.
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::errno;
 use muster_dialect::state::PartitionState;
 use muster_proto::durable::UpdatePartition;
@@ -123,6 +124,7 @@ impl Reader<'_> {
             }
             _ if member.is_empty() => {}
             "flags" => member.texts(self.warnings)?.iter().try_for_each(|flag| self.flag(flag, member))?,
+            "cpus/task_binding" => self.cpu_bind(member)?,
             "partition/exclusive" => self.exclusive(member)?,
             "partition/oversubscribe" => self.text("OverSubscribe", member)?,
             "partition/state" => self.state(member)?,
@@ -137,7 +139,7 @@ impl Reader<'_> {
         let is_set = !is_default(member.value);
         match path {
             "name" | "cluster" | "cpus/total" | "nodes/total" | "tres/configured" => {}
-            "cpus/task_binding" | "defaults/job" | "maximums/cpus_per_socket" => {
+            "defaults/job" | "maximums/cpus_per_socket" => {
                 if is_set {
                     return Err(member.unsupported());
                 }
@@ -188,6 +190,23 @@ impl Reader<'_> {
         let (word, value) = upper.strip_suffix("_CLEAR").map_or((&upper[..], "YES"), |word| (word, "NO"));
         let found = FLAGS.into_iter().chain([("Default", "DEFAULT")]).find(|(_, known)| *known == word);
         found.map(|(key, _)| self.set(key, value)).ok_or_else(|| member.unknown_flag(flag))
+    }
+
+    /// Older versions of the API have a number, and newer ones have flags.
+    fn cpu_bind(&mut self, member: &Member<'_>) -> Result<(), Problem> {
+        if is_default(member.value) {
+            return Ok(());
+        }
+        let bind = match member.value {
+            Json::Number(_) => member.count(self.warnings)?.and_then(DefaultBind::from_number),
+            _ => DefaultBind::parse(&member.texts(self.warnings)?.join(",")),
+        };
+        let words = bind.ok_or_else(|| member.unsupported())?.to_string();
+        // A record that is sent back unchanged must not need a feature level.
+        if present(self.known, &self.update.name, "CpuBind") != Some(words.as_str()) {
+            self.set("CpuBind", &words);
+        }
+        Ok(())
     }
 
     fn exclusive(&mut self, member: &Member<'_>) -> Result<(), Problem> {

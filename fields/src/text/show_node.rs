@@ -9,7 +9,7 @@ use crate::records::node_fields::NODE_SHOWN;
 use crate::records::{Line, NODES, Node, partition_fields};
 
 const SHOW_NODE: &str = "\
-NodeName={NodeList}< Arch={Arch}> CoresPerSocket={Cores} {}
+NodeName={NodeList}< Arch={Arch}>< CpuBind={CpuBind}> CoresPerSocket={Cores} {}
 CPUAlloc={CPUAlloc} CPUEfctv={CPUEfctv} CPUTot={CPUs} CPULoad={CPUsLoad}
 AvailableFeatures={Features}
 ActiveFeatures={features_act}
@@ -44,7 +44,7 @@ const SHOW_PARTITION: &str = "\
 PartitionName={PartitionName}
 AllowGroups={AllowGroups:ALL} <DenyAccounts={DenyAccounts}|AllowAccounts={AllowAccounts:ALL}> \
 <DenyQos={DenyQos}|AllowQos={AllowQos:ALL}>
-AllocNodes={AllocNodes}< Alternate={Alternate}> Default={Default} QoS={QoS}
+AllocNodes={AllocNodes}< Alternate={Alternate}> Default={Default}< CpuBind={CpuBind} > QoS={QoS}
 DefaultTime={DefaultTime} DisableRootJobs={DisableRootJobs:NO} Exclusive={Exclusive} GraceTime={GraceTime:0} \
 Hidden={Hidden:NO}
 MaxNodes={MaxNodes:UNLIMITED} MaxTime={MaxTime} MinNodes={MinNodes:0} LLN={LLN:NO} \

@@ -150,6 +150,7 @@ features! {
     OwnerReleasesLogin = 12, "The owner can release a job that was held because its login failed.";
     FilterVersions = 12, "A version that only has a changed `job_submit.lua` keeps the changes of `scontrol update`.";
     TaskDevices = 12, "With `ConstrainDevices`, a task can open only the GPUs that it is bound to.";
+    CpuBind = 12, "`CpuBind` of nodes and partitions acts.";
     TasksShareLast = 12, "With `--overcommit` or `--ntasks-per-core`, a step fills all its nodes before tasks share a CPU or core.";
 }
 

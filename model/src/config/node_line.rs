@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::conf::{ConfiguredState, NodeConf, NodeGres, PowerTimes};
 use muster_proto::durable::GresFound;
 
@@ -32,6 +33,8 @@ pub struct NodeLine {
     pub gres: Vec<NodeGres>,
     /// `Gres` as written.
     pub written_gres: Vec<NodeGres>,
+    /// `CpuBind`
+    pub cpu_bind: DefaultBind,
     /// `Weight`
     pub weight: u32,
     /// `Topology`
@@ -109,6 +112,7 @@ impl NodeLine {
             gres: conf.gres.clone(),
             written_gres: conf.gres.clone(),
             weight: conf.weight,
+            cpu_bind: conf.cpu_bind,
             topology: conf.topology.clone(),
             power: conf.power,
             state: Some(conf.state),

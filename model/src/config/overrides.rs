@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::conf::OverSubscribe;
 use muster_dialect::errno::{self, SlurmError};
 use muster_dialect::hostlist;
@@ -40,6 +41,7 @@ impl Partition {
             "nodes-" => self.nodes = &self.nodes - &nodes.indexes_of(text)?,
             "allocnodes" => self.alloc_nodes = hosts(text)?,
             "alternate" => self.alternate = if text.eq_ignore_ascii_case("NONE") { "" } else { text }.to_owned(),
+            "cpubind" => self.cpu_bind = DefaultBind::parse(text).ok_or(errno::ESLURM_NOT_SUPPORTED)?,
             "default" => self.default = yes(text),
             "maxtime" => self.max_time_s = time(text)?,
             "defaulttime" => self.default_time_s = time(text)?,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::config::preempt::PreemptWords;
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::conf::{Allow, OverSubscribe, PartitionConf, PartitionState as ConfState};
 use muster_dialect::state::PartitionState;
 use muster_dialect::time::TimeLimit;
@@ -73,6 +74,8 @@ pub struct Partition {
     pub least_loaded: bool,
     /// `Hidden`
     pub hidden: bool,
+    /// `CpuBind`
+    pub cpu_bind: DefaultBind,
     /// `PowerDownOnIdle`
     pub power_down_on_idle: bool,
     /// `ReqResv`
@@ -138,6 +141,7 @@ impl Partition {
             least_loaded: conf.lln,
             hidden: conf.hidden,
             power_down_on_idle: conf.power_down_on_idle,
+            cpu_bind: conf.cpu_bind,
             requires_reservation: conf.req_resv,
             over_time_limit_ms: conf.over_time_limit.map(|limit| limit.seconds().map(|seconds| seconds * 1_000)),
             def_mem_per_node_mib,
@@ -201,6 +205,7 @@ impl Partition {
             least_loaded: false,
             hidden: false,
             power_down_on_idle: false,
+            cpu_bind: DefaultBind::default(),
             requires_reservation: false,
             over_time_limit_ms: None,
             def_mem_per_node_mib: 0,

@@ -198,6 +198,7 @@ fn partition(text: &str, index: &BTreeMap<String, u32>) -> Partition {
     Partition {
         name: name.into(),
         power_down_on_idle: false,
+        cpu_bind: Default::default(),
         order: 0,
         nodes,
         state: keys.get("State").map_or(PartitionState::Up, |s| PartitionState::parse(s).unwrap()),

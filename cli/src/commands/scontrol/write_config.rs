@@ -1,5 +1,6 @@
 //! `scontrol write config [FILE]`: a slurm.conf with what is in force, including the changes of `scontrol update`.
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::conf::{self, Config, Kind, NodeConf, Value, global_keys};
 use muster_dialect::time::TimeLimit;
 use muster_proto::wire::{NodeInfo, PartitionInfo, ShowConfig, reply, request};
@@ -63,6 +64,7 @@ fn node(conf: &NodeConf, info: &NodeInfo) -> String {
             "Topology",
             info.row.as_ref().and_then(|row| row.topology.clone()).or(conf.topology.clone()).unwrap_or_default(),
         ),
+        ("CpuBind", DefaultBind(info.cpu_bind).in_file()),
         ("Weight", info.weight.to_string()),
     ];
     let counts = [
@@ -83,16 +85,18 @@ fn node(conf: &NodeConf, info: &NodeInfo) -> String {
 
 fn partition(info: &PartitionInfo) -> String {
     let time = |seconds| TimeLimit::from_field(seconds).to_string();
+    let cpu_bind = info.keys.get("CpuBind").and_then(|words| DefaultBind::parse(words)).unwrap_or_default();
     let own = [
         ("PartitionName", info.name.clone()),
         ("Nodes", info.nodes.clone()),
         ("State", info.state.clone()),
         ("Default", if info.is_default { "YES" } else { "" }.to_owned()),
+        ("CpuBind", cpu_bind.in_file()),
         ("MaxTime", time(info.max_time_s)),
         ("DefaultTime", info.default_time_s.map(time).unwrap_or_default()),
     ];
     let is_set = |(key, value): &(&String, &String)| {
-        *key != "NodeSets" && !["ALL", "N/A", "NONE", "(null)"].contains(&value.as_str())
+        *key != "NodeSets" && *key != "CpuBind" && !["ALL", "N/A", "NONE", "(null)"].contains(&value.as_str())
     };
     line(own.into_iter().chain(info.keys.iter().filter(is_set).map(|(key, value)| (key.as_str(), value.clone()))))
 }

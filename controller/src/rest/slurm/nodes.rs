@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::{conf, errno};
 use muster_fields::records::Node;
 use muster_fields::request::Member;
@@ -68,7 +69,12 @@ pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
             "hostname" => update.host_name = Some(text()?),
             "weight" => update.weight = member.count(warnings)?,
             "resume_after" => update.resume_after_s = member.count(warnings)?,
-            "cpu_bind" => return Err(member.unsupported()),
+            "cpu_bind" => {
+                if let Some(number @ 1..) = member.count(warnings)? {
+                    let bind = DefaultBind::from_number(number).ok_or_else(|| member.unsupported())?;
+                    update.cpu_bind = Some(bind.0);
+                }
+            }
             _ => member.ignore(warnings),
         }
     }

@@ -105,7 +105,7 @@ pub(super) const COMPONENTS: &[Component] = &[
         "update_node_msg",
         "A change, as with `scontrol update`. DRAIN needs a reason. `resume_after` is in seconds.",
         "comment,extra,gres,reason:text features,features_act:csv_string address,hostname,name:hostlist_string \
-         state:words resume_after,weight:uint32",
+         state:words resume_after,weight:uint32 cpu_bind:int",
     ),
     declared("openapi_create_node_req", "A NodeName line of slurm.conf.", "node_conf:text"),
     written(

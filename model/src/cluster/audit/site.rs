@@ -66,6 +66,7 @@ pub(super) fn update_node(command: &UpdateNode) -> Description {
         .field("state", command.state.to_uppercase())
         .optional("reason", command.reason.as_ref())
         .optional("weight", command.weight)
+        .optional("cpu_bind", command.cpu_bind)
         .optional("features", command.features.as_ref())
         .optional("active_features", command.active_features.as_ref())
         .optional("gres", command.gres.as_ref())

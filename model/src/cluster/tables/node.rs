@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::conf::ConfiguredState;
 use muster_proto::durable::power::{Request, State};
 use muster_proto::durable::{GresFound, NodeAllocation, NodeBase, NodeFault, NodeRow, Power};
@@ -189,6 +190,11 @@ impl Node {
     /// Scheduling weight.
     pub fn weight(&self) -> u32 {
         self.row.weight.unwrap_or(self.line.weight)
+    }
+
+    /// `CpuBind` of `scontrol`, or else of the files.
+    pub fn cpu_bind(&self) -> DefaultBind {
+        self.row.cpu_bind.map_or(self.line.cpu_bind, DefaultBind)
     }
 
     /// Allocated CPUs. Those that several jobs have count once.

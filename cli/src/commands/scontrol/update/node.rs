@@ -1,5 +1,6 @@
 //! `scontrol update NodeName=LIST State=… Reason=…`.
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::job_conditions::is_blank;
 use muster_dialect::state::NodeUpdate;
 use muster_dialect::{abbreviation, errno};
@@ -56,6 +57,11 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
             },
             "features" | "availablefeatures" => update.features = value(),
             "activefeatures" => update.active_features = value(),
+            "cpubind" if pair.value.is_empty() => {}
+            "cpubind" => match cpu_bind(control, pair) {
+                Ok(bind) => update.cpu_bind = Some(bind.0),
+                Err(code) => return code,
+            },
             "gres" => update.gres = value(),
             "topology" => update.topology = value(),
             "comment" => update.comment = value(),
@@ -99,6 +105,12 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
             control.fail(&format!("slurm_update error: {}", refusal.text))
         }
     }
+}
+
+/// Reads `CpuBind` of a node or a partition. The error is the exit code.
+pub(super) fn cpu_bind(control: &Control, pair: &Pair) -> Result<DefaultBind, u8> {
+    DefaultBind::parse(&pair.value)
+        .ok_or_else(|| control.fail(&format!("scontrol: error: Invalid input {}", pair.word)))
 }
 
 fn invalid(control: &Control, pair: &Pair) -> u8 {

@@ -12,12 +12,13 @@ use crate::connect::{Refusal, block_on};
 
 const NAME_KEYS: [&str; 3] = ["partitionname", "partition", "part"];
 /// Keys of partition lines that can be changed, as slurm.conf spells them.
-const KEYS: [&str; 37] = [
+const KEYS: [&str; 38] = [
     "AllocN[odes]",
     "AllowA[ccounts]",
     "AllowG[roups]",
     "AllowQ[os]",
     "Alt[ernate]",
+    "CpuBind",
     "Default",
     "DefaultT[ime]",
     "DefMemPerC[PU]",
@@ -102,6 +103,11 @@ fn send(control: &Control, pairs: &[Pair], create: bool) -> u8 {
                 };
                 update.keys.insert("Exclusive".to_owned(), answer.replace("YES", "TOPO"));
             }
+            ("CpuBind", _) if value.is_empty() => {}
+            ("CpuBind", _) => match super::node::cpu_bind(control, pair) {
+                Ok(_) => _ = update.keys.insert(key, value),
+                Err(code) => return code,
+            },
             ("Exclusive", _) => exclusive = Some(pair),
             _ => _ = update.keys.insert(key, value),
         }

@@ -22,9 +22,10 @@ use crate::config::Partition;
 /// `NodeAddr` or `NodeHostname` that scontrol sets, bytes: the length of a DNS name.
 const HOST_NAME_BYTES_MAX: usize = 253;
 /// The keys of a partition that scontrol may change only from a feature level on.
-const NEWER_KEYS: [(&str, Feature); 5] = [
+const NEWER_KEYS: [(&str, Feature); 6] = [
     ("allocnodes", Feature::AllocNodes),
     ("alternate", Feature::AlternatePartitions),
+    ("cpubind", Feature::CpuBind),
     ("exclusive", Feature::Topologies),
     ("powerdownonidle", Feature::PowerDownOnIdle),
     ("topology", Feature::Topologies),
@@ -166,6 +167,7 @@ impl Cluster {
                 row.resume_after = (after_s != u32::MAX).then_some(ResumeAfter { since_ms: now, after_s });
             }
             row.weight = command.weight.or(row.weight);
+            row.cpu_bind = command.cpu_bind.or(row.cpu_bind);
             for (new, field) in [
                 (&command.features, &mut row.features),
                 (&command.active_features, &mut row.active_features),

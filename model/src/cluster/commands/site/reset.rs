@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use muster_dialect::binding::DefaultBind;
 use muster_dialect::conf::partition_key;
 use muster_dialect::hostlist;
 use muster_proto::durable::{Counters, NodeRow, PartitionRow};
@@ -21,12 +22,14 @@ impl Cluster {
             let gres = (!row.gres_counts.is_empty())
                 .then(|| Vec::from_iter(line.gres.iter().map(ToString::to_string)).join(","));
             let weight = row.weight.map(|weight| weight.to_string());
+            let cpu_bind = row.cpu_bind.map(|number| DefaultBind(number).in_file());
             let keys = [
                 ("Weight", &weight),
                 ("Features", &row.features),
                 ("ActiveFeatures", &row.active_features),
                 ("Gres", &gres),
                 ("Topology", &places),
+                ("CpuBind", &cpu_bind),
             ];
             let pairs: String =
                 keys.iter().filter_map(|(key, value)| Some(format!(" {key}={}", value.as_ref()?))).collect();
@@ -55,6 +58,7 @@ impl Cluster {
     pub(super) fn on_reconfigure(&mut self) {
         let is_changed = |row: &NodeRow| {
             row.weight.is_some()
+                || row.cpu_bind.is_some()
                 || row.features.is_some()
                 || row.active_features.is_some()
                 || !row.gres_counts.is_empty()
@@ -64,6 +68,7 @@ impl Cluster {
             self.edit_node(index, |row| {
                 (row.weight, row.features, row.active_features) = (None, None, None);
                 row.gres_counts.clear();
+                row.cpu_bind = None;
             });
         }
         let moved = self.nodes.iter().filter(|node| node.row.topology.is_some() && !node.brings_places());

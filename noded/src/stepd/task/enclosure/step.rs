@@ -103,7 +103,9 @@ fn binding(launch: &Launch, affinity: &Affinity, tasks: usize) -> Result<Binding
         sockets: distribution.sockets.unwrap_or(if fills_sockets { Inner::Block } else { Inner::Cyclic }),
         cores: distribution.cores.unwrap_or(Inner::Block),
     };
-    let bind = CpuBind::parse(&format!("{},{}", affinity.default_bind, options.cpu_bind)).map_err(|e| e.to_string())?;
+    let of_job = order.facts.as_ref().map_or("", |facts| &facts.cpu_bind);
+    let words = format!("{},{of_job},{}", affinity.default_bind, options.cpu_bind);
+    let bind = CpuBind::parse(&words).map_err(|e| e.to_string())?;
     let memory = MemBind::parse(&options.mem_bind).map_err(|e| e.to_string())?;
     Ok(Binding { cpus: CpuBinding::of(affinity, &cores, &bind, &demand)?, memory })
 }

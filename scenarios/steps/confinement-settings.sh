@@ -1,0 +1,20 @@
+#!/bin/bash
+# The site's defaults for binding and confinement. slurm.conf(5) CpuBind, TaskPluginParam, JobAcctGatherParams, PrologFlags.
+. "$(dirname "$0")/../lib/scenario.sh"
+need_controllers memory
+start_site confined
+
+# CpuBind: the step comes first, then the node, then the partition.
+masks() { srun -Q -n2 "$@" printenv SLURM_CPU_BIND_LIST | sort -u; }
+expect 0x1,0x2 "$(masks)" "without CpuBind"
+sed -i 's/^PartitionName=debug/& CpuBind=socket/' "$DIR"/etc/*.conf
+must scontrol reconfigure
+expect_part "Default=YES CpuBind=sockets  QoS" "$(scontrol show partition)"
+expect "0x3,0x3 0x1,0x2" "$(masks) $(masks --cpu-bind=cores)" "the partition, and the step"
+must scontrol update NodeName=n1 CpuBind=core
+expect "cores 0x1,0x2" "$(shown node n1 CpuBind) $(masks)" "the node"
+must scontrol reconfigure
+must scontrol update PartitionName=debug CpuBind=off
+expect "" "$({ scontrol show node; scontrol show partition; } | grep CpuBind)" "after reconfigure and off"
+run scontrol update NodeName=n1 CpuBind=board
+expect "1 scontrol: error: Invalid input CpuBind=board" "$RC $ERR"
