@@ -18,3 +18,12 @@ must scontrol update PartitionName=debug CpuBind=off
 expect "" "$({ scontrol show node; scontrol show partition; } | grep CpuBind)" "after reconfigure and off"
 run scontrol update NodeName=n1 CpuBind=board
 expect "1 scontrol: error: Invalid input CpuBind=board" "$RC $ERR"
+
+# OOMKillStep.
+echo TaskPluginParam=OOMKillStep >>"$SLURM_CONF"
+confine ConstrainRAMSpace=yes ConstrainSwapSpace=yes ConstrainDevices=yes
+run timeout 60 srun -n2 --mem=50 sh -c '[ $SLURM_PROCID = 0 ] && exec sleep 1000; exec dd if=/dev/zero of=/dev/null bs=200M count=1'
+expect_match "1 .*Out Of Memory.*" "$RC $ERR" "the other task is ended"
+must sbatch -W -o on --wrap 'srun printenv SLURM_OOM_KILL_STEP'
+must sbatch -W -o off --oom-kill-step=0 --wrap 'srun printenv SLURM_OOM_KILL_STEP'
+expect "1 0" "$(cat on) $(cat off)" "a job can turn it off"

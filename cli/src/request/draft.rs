@@ -35,7 +35,7 @@ pub(crate) struct Draft {
     /// The strongest source of each option that was given.
     given: BTreeMap<&'static str, Source>,
     /// The last value of each option that was given.
-    pub(super) values: BTreeMap<&'static str, Option<String>>,
+    pub(crate) values: BTreeMap<&'static str, Option<String>>,
     pub(super) now_ms: u64,
 }
 

@@ -110,6 +110,7 @@ const ALL: &[LateSetting] = &[
     key("CpuBind", 12, |config| {
         config.nodes.iter().any(|it| it.cpu_bind.is_set()) || config.partitions.iter().any(|it| it.cpu_bind.is_set())
     }),
+    key("OOMKillStep", 12, |config| is_listed(config, "TaskPluginParam", "oomkillstep")).at_once(),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

@@ -77,7 +77,7 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('k', "no-kill", Optional).about("off", "go on when a node fails"))
         .variables(&["SBATCH_NO_KILL", "SALLOC_NO_KILL", "SLURM_NO_KILL"])
         .parsed(no_kill),
-    option(ALL, Opt::long("oom-kill-step", Optional).about("0|1", "end all tasks on a node when one is out of memory"))
+    option(ALL, Opt::long("oom-kill-step", Optional).about("0|1", "end all tasks of a step when one is out of memory"))
         .json("oom_kill_step", JsonForm::Number)
         .variables(&["SLURM_OOMKILLSTEP", "SLURM_OOM_KILL_STEP"])
         .parsed(oom_kill_step),

@@ -38,6 +38,7 @@ pub struct ConfinementRules {
     suspend_grace_s: u32,
     signals_children: bool,
     disables_hydra: bool,
+    oom_kill_step: bool,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
     /// The kernel's numbers of the threads to which tasks can be bound.
@@ -86,6 +87,7 @@ impl ConfinementRules {
                 .unwrap_or(0),
             signals_children: config.cgroup.settings.get("SignalChildrenProcesses") == Some(&Value::Bool(true)),
             disables_hydra: config.has_word(&DISABLE_HYDRA),
+            oom_kill_step: config.task_parameters.contains_key("oomkillstep"),
             supervisor_variable,
         }
     }
@@ -147,6 +149,7 @@ impl ConfinementRules {
             signals_children: self.signals_children,
             resident_limit_bytes: limit_bytes,
             disables_hydra: self.disables_hydra,
+            oom_kill_step: self.oom_kill_step,
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }

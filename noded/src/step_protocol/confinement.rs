@@ -52,6 +52,9 @@ pub struct Confinement {
     /// `disable_slurm_hydra_bootstrap`.
     #[prost(bool, tag = "14007")]
     pub disables_hydra: bool,
+    /// `OOMKillStep`.
+    #[prost(bool, tag = "14050")]
+    pub oom_kill_step: bool,
 }
 
 /// What counts as the memory of a process (`JobAcctGatherParams`).

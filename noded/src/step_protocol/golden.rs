@@ -87,6 +87,7 @@ fn confinement() -> Vec<Sample> {
             signals_children: true,
             resident_limit_bytes: 6,
             disables_hydra: true,
+            oom_kill_step: true,
         }),
         Sample::of(&Cgroups {
             hierarchies,

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
+use muster_dialect::exit_code::OUT_OF_MEMORY;
 use muster_proto::durable::StepExit;
 use muster_proto::wire::{Resize, StepMade, StepPlace, from_tasks};
 use nix::sys::signal::Signal;
@@ -245,6 +246,12 @@ impl Console {
         let now = Instant::now();
         self.first_exit.get_or_insert(now);
         self.tell_at.get_or_insert(now + GATHER);
+        // The task's own node ends its part of the step by itself.
+        let ends_on_oom = self.step.spec.exec.task_options.as_ref().is_some_and(|options| options.oom_kill_step);
+        if wait_status == OUT_OF_MEMORY && ends_on_oom && self.places.len() > 1 && !self.ended_for_bad_exit {
+            self.ended_for_bad_exit = true;
+            self.end(EndSignal::AtOnce);
+        }
         if wait_status != 0 && self.step.spec.kill_on_bad_exit && !self.ended_for_bad_exit && !self.tasks.all_exited() {
             self.report_exits();
             self.ended_for_bad_exit = true;

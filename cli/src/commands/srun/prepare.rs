@@ -307,6 +307,9 @@ fn fill(spec: &mut StepSpec, draft: &Draft, command: &[String], here: &Here, sit
     if !draft.client.kill_on_bad_exit_given {
         spec.kill_on_bad_exit = site.config.kill_on_bad_exit;
     }
+    if site.config.task_parameters.contains_key("oomkillstep") && !draft.values.contains_key("oom-kill-step") {
+        spec.exec.task_options.get_or_insert_default().oom_kill_step = true;
+    }
     if spec.wait_s == 0 {
         spec.wait_s = site.config.wait_time_s;
     }

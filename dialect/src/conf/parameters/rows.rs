@@ -220,6 +220,7 @@ pub const ALL: &[Word] = &[
     word("TaskPluginParam", "Autobind", Text, "", "The binding of tasks if no other one fits: `cores`, `sockets` or `threads`."),
     word("TaskPluginParam", "Cores", Flag, "", "Tasks are bound to cores by default."),
     word("TaskPluginParam", "None", Flag, "", "Tasks are not bound by default."),
+    word("TaskPluginParam", "OOMKillStep", Flag, "", "The default of `--oom-kill-step` is 1."),
     word("TaskPluginParam", "Sockets", Flag, "", "Tasks are bound to sockets by default."),
     word("TaskPluginParam", "Threads", Flag, "", "Tasks are bound to threads by default."),
     word("TaskPluginParam", "Verbose", Flag, "", "Tasks report their binding."),

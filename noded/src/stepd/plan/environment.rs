@@ -52,7 +52,7 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     let disables_hydra = launch.confinement.as_ref().is_some_and(|it| it.disables_hydra);
     let launchers = variables::launchers(|name| env.get(name).map(String::as_str), disables_hydra);
     set_all(&mut env, launchers);
-    set(&mut env, "SLURM_OOM_KILL_STEP", u8::from(ends_on_oom(order)).to_string());
+    name_oom_rule(&mut env, launch, order);
     if is_batch {
         add_batch(&mut env, launch, &job, &facts, task_ids);
     } else {
@@ -74,6 +74,14 @@ pub(crate) fn ends_on_oom(order: &LaunchStep) -> bool {
     let of_srun = order.spec.as_ref().filter(|spec| spec.step_id != StepId::BATCH.0).map(|spec| &spec.exec);
     let exec = of_srun.or(order.job.as_ref().map(|job| &job.exec));
     exec.and_then(|exec| exec.task_options.as_ref()).is_some_and(|options| options.oom_kill_step)
+}
+
+/// A batch script passes `OOMKillStep` on to its steps, unless sbatch has set the variable to 0.
+fn name_oom_rule(env: &mut Environment, launch: &Launch, order: &LaunchStep) {
+    const NAME: &str = "SLURM_OOM_KILL_STEP";
+    let follows_site = launch.step == StepId::BATCH.0 && env.get(NAME).is_none_or(|value| value != "0");
+    let is_default = follows_site && launch.confinement.as_ref().is_some_and(|it| it.oom_kill_step);
+    set(env, NAME, u8::from(is_default || ends_on_oom(order)).to_string());
 }
 
 /// Adds the variables of a single task. Call this after the fork, which gives the pid.
