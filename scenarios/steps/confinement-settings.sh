@@ -27,3 +27,18 @@ expect_match "1 .*Out Of Memory.*" "$RC $ERR" "the other task is ended"
 must sbatch -W -o on --wrap 'srun printenv SLURM_OOM_KILL_STEP'
 must sbatch -W -o off --oom-kill-step=0 --wrap 'srun printenv SLURM_OOM_KILL_STEP'
 expect "1 0" "$(cat on) $(cat off)" "a job can turn it off"
+
+# no_file_cache.
+truncate -s 150M mapped
+has_large_peak() {
+  local job
+  job=$(srun -Q --mem=300 python3 -Sc 'import mmap, os
+mmap.mmap(os.open("mapped", os.O_RDONLY), 0, prot=mmap.PROT_READ)[::4096]
+print(os.environ["SLURM_JOB_ID"])')
+  await_state "$job" COMPLETED
+  sacct -nP -j "$job.0" -o maxrss --noconvert | awk '{ print ($1 > 150000000 ? "yes" : "no") }'
+}
+expect yes "$(has_large_peak)" "a mapped file counts"
+echo JobAcctGatherParams=no_file_cache >>"$SLURM_CONF"
+must scontrol reconfigure
+expect no "$(has_large_peak)" "a mapped file with no_file_cache"

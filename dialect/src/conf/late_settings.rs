@@ -111,6 +111,7 @@ const ALL: &[LateSetting] = &[
         config.nodes.iter().any(|it| it.cpu_bind.is_set()) || config.partitions.iter().any(|it| it.cpu_bind.is_set())
     }),
     key("OOMKillStep", 12, |config| is_listed(config, "TaskPluginParam", "oomkillstep")).at_once(),
+    key("no_file_cache", 12, |config| is_listed(config, "JobAcctGatherParams", "no_file_cache")).at_once(),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

@@ -194,9 +194,12 @@ fn has_word(config: &Config, key: &str, word: &str) -> bool {
     config.setting(key).is_some_and(|words| words.to_string().split(',').any(|it| it.eq_ignore_ascii_case(word)))
 }
 
-/// As in Slurm, these words are not for `jobacct_gather/cgroup`, which counts each page once.
+/// As in Slurm, only `no_file_cache` is for `jobacct_gather/cgroup`. The samples of a cgroup never have files, but the
+/// kernel's peak of the resident set does.
 fn memory_measure(config: &Config) -> MemoryMeasure {
-    if counts_in_cgroups(config) {
+    if counts_in_cgroups(config) && has_word(config, "JobAcctGatherParams", "no_file_cache") {
+        MemoryMeasure::Unshared
+    } else if counts_in_cgroups(config) {
         MemoryMeasure::Resident
     } else if has_word(config, "JobAcctGatherParams", "UsePss") {
         MemoryMeasure::Proportional

@@ -91,7 +91,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     inert("InactiveLimit", Number(U16), "0"),
     acted("InteractiveStepOptions", Text, "--interactive --preserve-env --pty $SHELL"),
     acted("JobAcctGatherFrequency", List, "30"),
-    acted_words("JobAcctGatherParams", Options(words::JOB_ACCT_GATHER), "", &["DisableGPUAcct", "NoShared", "OverMemoryKill", "UsePss"]),
+    acted_words("JobAcctGatherParams", Options(words::JOB_ACCT_GATHER), "", &["DisableGPUAcct", "NoShared", "OverMemoryKill", "UsePss", "no_file_cache"]),
     acted("JobAcctGatherType", Plugin("jobacct_gather", &["none", "linux", "cgroup"]), "jobacct_gather/none"),
     inert("JobCompHost", Text, "localhost"),
     acted("JobCompLoc", Text, ""),

@@ -53,7 +53,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("DisableHooks", Differs("all hooks of a container's bundle run")),
     ("EnableExtraControllers", Differs("the cgroups of jobs lack these controllers")),
     ("InactiveLimit", Differs("an allocation whose `salloc` is lost stays until its time limit")),
-    ("JobAcctGatherParams=no_file_cache", Differs("the memory of a step includes the pages of files that it has mapped")),
     ("JobCompType=*", Differs("no records are sent there")),
     ("JobSubmitPlugins=*", Differs("this plugin does not see the jobs")),
     ("LicenseParameters", Differs("licenses are counted in the default way")),

@@ -119,6 +119,7 @@ pub const ALL: &[Word] = &[
     word("CommunicationParameters", "disable_http", Flag, "", "Controllers refuse to show metrics. `/healthz`, `/readyz` and the REST API stay."),
     word("DependencyParameters", "kill_invalid_depend", Flag, "", "A job whose dependency can never be satisfied is cancelled."),
     DISABLE_GPU_ACCT,
+    word("JobAcctGatherParams", "no_file_cache", Flag, "", "With `jobacct_gather/cgroup`, `MaxRSS` leaves out mapped files. It then comes from samples alone, which can miss a short peak."),
     word("JobAcctGatherParams", "NoShared", Flag, "", "Without cgroups, the memory of a process leaves out its shared pages."),
     word("JobAcctGatherParams", "OverMemoryKill", Flag, "", "A step is killed on a node where a sample finds its processes above its memory limit. That needs no cgroups. The steps of a job are not added up."),
     word("JobAcctGatherParams", "UsePss", Flag, "", "Without cgroups, each shared page is divided among the processes that have it."),
