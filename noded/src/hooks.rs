@@ -21,13 +21,14 @@ use muster_spank::Callback;
 use rustix::process::{Signal, getpid, kill_process};
 use tracing::{info, warn};
 
+use crate::containment::cgroup::hook::HookGroups;
 use crate::containment::daemon_children;
 use crate::host::shortage;
 use crate::job_variables;
 pub(crate) use output::output_of;
 pub use plugin_host::host_plugins;
 pub use plugins::NodePlugins;
-use running::{Deadline, quiet, run, wait};
+use running::{Deadline, quiet, run, run_in, wait};
 
 /// Before each variable whose name comes from the job. So its user cannot set `LD_PRELOAD` or `PATH`.
 const CONTROL_PREFIX: &str = "SPANK_";
@@ -68,6 +69,8 @@ pub struct Hooks {
     pub epilog: Vec<String>,
     /// `PrologFlags=Serial`.
     pub is_serial: bool,
+    /// `PrologFlags=RunInJob`.
+    pub runs_in_job: bool,
     /// `PrologTimeout`.
     pub prolog_timeout_s: Option<u32>,
     /// `EpilogTimeout`.
@@ -158,7 +161,12 @@ impl HookContext<'_> {
 
     /// Runs the programs line by line, and those of one pattern in the reverse order of their names, as Slurm does. Stops at the
     /// first that fails, and returns the node's drain reason.
-    pub(crate) async fn run(&self, hook: Hook, prepare: &PrepareAttempt) -> Result<(), String> {
+    pub(crate) async fn run(
+        &self,
+        hook: Hook,
+        prepare: &PrepareAttempt,
+        groups: Option<HookGroups>,
+    ) -> Result<(), String> {
         let (patterns, timeout_s, name, callback) = match hook {
             Hook::Prolog => (&self.hooks.prolog, self.hooks.prolog_timeout_s, "Prolog", Callback::JobProlog),
             Hook::Epilog => (&self.hooks.epilog, self.hooks.epilog_timeout_s, "Epilog", Callback::JobEpilog),
@@ -177,7 +185,7 @@ impl HookContext<'_> {
             let copy = pattern.clone();
             let found = shortage::call(lane, pattern, limit, move || programs(&copy)).await;
             for program in found.map_err(|why| failed(pattern, why.to_string()))?.into_iter().rev() {
-                let ran = run(lane, &program, &variables, limit).await;
+                let ran = run_in(groups.as_ref(), lane, &program, &variables, limit).await;
                 ran.map_err(|why| failed(&program.to_string_lossy(), why))?;
                 info!("{} succeeded", program.display());
             }

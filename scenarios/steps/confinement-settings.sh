@@ -42,3 +42,21 @@ expect yes "$(has_large_peak)" "a mapped file counts"
 echo JobAcctGatherParams=no_file_cache >>"$SLURM_CONF"
 must scontrol reconfigure
 expect no "$(has_large_peak)" "a mapped file with no_file_cache"
+
+# RunInJob.
+cat >hook <<HOOK
+#!/bin/sh
+echo \$SLURM_SCRIPT_CONTEXT \$(grep -om1 -e step_extern -e epilog /proc/self/cgroup) \$(true <$DIR/dev/gpu1 && echo gpu1) >>$WORK/hooks
+HOOK
+chmod +x hook
+printf '%s\n' "Prolog=$WORK/hook" "Epilog=$WORK/hook" >>"$SLURM_CONF"
+expect_hooks() {
+  must scontrol reconfigure
+  : >hooks
+  must srun --gres=gpu:1 true
+  await 20 "$1" xargs -a hooks
+}
+expect_hooks "prolog_slurmd gpu1 epilog_slurmd gpu1"
+echo PrologFlags=RunInJob >>"$SLURM_CONF"
+expect_hooks "prolog_slurmd step_extern epilog_slurmd epilog gpu1"
+await_no_cgroups

@@ -319,6 +319,7 @@ impl Configuration {
             prolog: scripts.prolog.clone(),
             epilog: scripts.epilog.clone(),
             is_serial: scripts.prolog_flags.serial,
+            runs_in_job: scripts.prolog_flags.run_in_job,
             prolog_timeout_s: scripts.prolog_timeout_s,
             epilog_timeout_s: scripts.epilog_timeout_s,
             task_prolog: scripts.task_prolog.clone(),

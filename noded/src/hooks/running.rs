@@ -13,6 +13,7 @@ use tokio::time::{Instant, timeout};
 use tracing::warn;
 
 use super::Variables;
+use crate::containment::cgroup::hook::HookGroups;
 use crate::containment::{daemon_children, unprotect};
 use crate::host::shortage;
 
@@ -48,8 +49,26 @@ pub(super) async fn run(
     variables: &Variables,
     limit: Duration,
 ) -> Result<(), String> {
+    run_in(None, lane, program, variables, limit).await
+}
+
+/// Runs a program without input and output, in the cgroups of a job if they are given.
+pub(super) async fn run_in(
+    groups: Option<&HookGroups>,
+    lane: &'static Lane,
+    program: &Path,
+    variables: &Variables,
+    limit: Duration,
+) -> Result<(), String> {
+    let command = || {
+        let mut command = quiet(program);
+        if let Some(groups) = groups {
+            groups.confine(&mut command);
+        }
+        command
+    };
     let deadline = Deadline::after(limit);
-    let child = start(lane, || quiet(program), variables, deadline).await.map_err(|e| e.to_string())?;
+    let child = start(lane, command, variables, deadline).await.map_err(|e| e.to_string())?;
     wait(child, deadline).await
 }
 

@@ -164,7 +164,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("ProctrackType", Plugin("proctrack", &["cgroup", "linuxproc", "pgid", "cray_aries"]), "proctrack/cgroup"),
     acted("Prolog", Programs, ""),
     acted("PrologEpilogTimeout", Number(U16), ""),
-    acted_words("PrologFlags", Flags(words::PROLOG_FLAGS), "", &["Alloc", "Contain", "ForceRequeueOnFail", "Serial", "X11"]),
+    acted_words("PrologFlags", Flags(words::PROLOG_FLAGS), "", &["Alloc", "Contain", "ForceRequeueOnFail", "RunInJob", "Serial", "X11"]),
     acted("PrologSlurmctld", Programs, ""),
     acted("PrologTimeout", Number(U16), ""),
     acted("PropagatePrioProcess", Number(2), "0"),

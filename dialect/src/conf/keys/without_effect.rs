@@ -62,7 +62,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("NodeFeaturesPlugins=*", Differs("only `helpers.conf` changes features")),
     ("PowerAction Location Program", Differs("only `SuspendProgram`, `ResumeProgram` and `RebootProgram` run")),
     ("PrioritySiteFactorPlugin", Differs("site factors come only from `scontrol update`")),
-    ("PrologFlags=RunInJob", Differs("prologs and epilogs run outside of the job's cgroups")),
     ("SchedulerParameters=assoc_limit_stop", Differs("other jobs pass one that waits for a limit")),
     ("SchedulerParameters=delay_boot", Differs("a job does not wait for nodes that need no reboot")),
     ("SchedulerParameters=time_min_as_soft_limit", Differs("a job ends at the limit with which it was started")),

@@ -16,6 +16,7 @@ mod counters;
 mod delegation;
 mod devices;
 mod files;
+pub(crate) mod hook;
 pub(super) mod layout;
 mod limits;
 pub(super) mod mounts;

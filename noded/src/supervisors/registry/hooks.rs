@@ -1,11 +1,16 @@
 //! Runs the prolog or the epilog of a job, with its private namespace, and reports the result.
 
-use muster_model::agent::{AttemptKey, Input};
+use muster_dialect::step::StepId;
+use muster_model::agent::{AttemptKey, Input, StepKey};
 use muster_proto::wire::PrepareAttempt;
+use tracing::warn;
 
 use super::Supervisors;
+use crate::containment::cgroup::hook::HookGroups;
 use crate::hooks::{Hook, HookContext};
+use crate::step_protocol::messages::Launch;
 use crate::supervisors::cleanup;
+use crate::supervisors::context::Context;
 use crate::supervisors::namespaces::JobNamespace;
 
 impl Supervisors {
@@ -27,7 +32,7 @@ impl Supervisors {
                 context.gpus.on_job_ended(attempt);
                 context.check_gpus().await;
             }
-            let ran = site.run(hook, &prepare).await;
+            let ran = site.run(hook, &prepare, job_groups(&context, hook, attempt, &prepare)).await;
             let has_prolog_failed = hook == Hook::Prolog && ran.is_err();
             let failure = match ran {
                 Ok(()) if hook == Hook::Prolog => namespace.create().await.err(),
@@ -41,8 +46,25 @@ impl Supervisors {
                 .await;
             if has_prolog_failed {
                 // It takes back what the prolog has set up. The node is being drained, so the result changes nothing.
-                let _ = site.run(Hook::Epilog, &prepare).await;
+                let _ = site.run(Hook::Epilog, &prepare, None).await;
             }
         });
     }
+}
+
+/// Makes the cgroups for `PrologFlags=RunInJob`. If that fails, the programs run without them: they belong to the site.
+fn job_groups(context: &Context, hook: Hook, attempt: AttemptKey, prepare: &PrepareAttempt) -> Option<HookGroups> {
+    let settings = context.settings();
+    if !settings.hooks.runs_in_job {
+        return None;
+    }
+    // May wait: it runs on the spool's thread.
+    let launch = context.launch_file(StepKey { attempt, step: StepId::EXTERN.0 }, 0);
+    let launch = Launch { prepare: Some(Box::new(prepare.clone())), ..launch };
+    let cgroups = settings.confinement.apply_to_extern(launch).confinement?.cgroups?;
+    let made = match hook {
+        Hook::Prolog => HookGroups::for_prolog(cgroups),
+        Hook::Epilog => HookGroups::for_epilog(cgroups),
+    };
+    made.inspect_err(|e| warn!("RunInJob: {hook:?} runs outside of the job's cgroups: {e}")).ok()
 }
