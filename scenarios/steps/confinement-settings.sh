@@ -60,3 +60,12 @@ expect_hooks "prolog_slurmd gpu1 epilog_slurmd gpu1"
 echo PrologFlags=RunInJob >>"$SLURM_CONF"
 expect_hooks "prolog_slurmd step_extern epilog_slurmd epilog gpu1"
 await_no_cgroups
+
+# SlurmdOffSpec.
+cpus_of_supervisor() { srun -Q sh -c 'taskset -c "$(taskset -cp $PPID | sed "s/.* //")" nproc'; }
+sed -i 's/^NodeName=n1/& CoreSpecCount=1/; s/=OOMKillStep/=SlurmdOffSpec/' "$DIR"/etc/*.conf
+must scontrol reconfigure
+await 30 1 cpus_of_supervisor
+sed -i /=SlurmdOffSpec/d "$SLURM_CONF"
+must scontrol reconfigure
+await 30 "$(nproc)" cpus_of_supervisor

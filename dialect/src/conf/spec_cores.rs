@@ -37,6 +37,19 @@ impl NodeConf {
         chosen.filter(|core| *core < self.cores()).collect()
     }
 
+    /// The cores that the system keeps. `takes_first`: the site has `spec_cores_first`. Empty: it keeps the highest ones.
+    pub fn named_spec_cores(&self, takes_first: bool) -> BTreeSet<u32> {
+        let listed = self.listed_spec_cores().unwrap_or_default();
+        if listed.is_empty() && takes_first { self.first_spec_cores() } else { listed }
+    }
+
+    /// The cores that the system keeps, whether they are named or not.
+    pub fn spec_cores(&self, takes_first: bool) -> BTreeSet<u32> {
+        let named = self.named_spec_cores(takes_first);
+        let highest = (1..self.cores()).rev().take(self.core_spec_count as usize);
+        if named.is_empty() { highest.collect() } else { named }
+    }
+
     fn cores(&self) -> u32 {
         self.sockets.saturating_mul(self.cores_per_socket).clamp(1, CORES_MAX)
     }

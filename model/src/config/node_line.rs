@@ -89,10 +89,7 @@ impl NodeLine {
 
     /// Takes in which cores the system keeps. `takes_first`: the site has `spec_cores_first`.
     pub(crate) fn name_spec_cores(&mut self, conf: &NodeConf, takes_first: bool) {
-        let mut cores = conf.listed_spec_cores().unwrap_or_default();
-        if cores.is_empty() && takes_first {
-            cores = conf.first_spec_cores();
-        }
+        let cores = conf.named_spec_cores(takes_first);
         if !cores.is_empty() {
             self.named_spec_cores = cores.into_iter().collect();
             self.spec_cores = self.named_spec_cores.len();

@@ -16,6 +16,7 @@
 //! May wait: it uses files of the kernel. Only the spool's thread uses the spool, and systemd for a scope that was lost.
 
 mod cgroup_rules;
+mod daemon_cores;
 mod device_files;
 mod oom;
 mod processors;

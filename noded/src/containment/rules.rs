@@ -11,8 +11,8 @@ use tracing::{error, warn};
 use super::cgroup::scopes::Scopes;
 use super::cgroup::service;
 use super::cgroup_rules::{CgroupRules, counts_in_cgroups};
-use super::processors;
 use super::security_label::SecurityLabel;
+use super::{daemon_cores, processors};
 use crate::host::topology;
 use crate::step_protocol::confinement::{Affinity, Confinement, MemoryMeasure, NiceRule, Processor, Runtime};
 use crate::step_protocol::messages::Launch;
@@ -48,10 +48,11 @@ pub struct ConfinementRules {
 }
 
 impl ConfinementRules {
-    /// Looks at the host, and tries whether it can do what the configuration asks for.
+    /// Looks at the host, and tries whether it can do what the configuration asks for. Binds the daemon itself.
     #[must_use]
     pub fn of(config: &Config, node: &NodeConf) -> Self {
         let processors = processors_of(config, node);
+        daemon_cores::follow(config, node, &processors);
         let cgroups = CgroupRules::of(config, node, &processors).map_err(|e| format!("cannot confine jobs: {e}"));
         let binds = config.task_plugins.iter().any(|plugin| plugin == "task/affinity");
         let supervisor_variable = service::prepare(config, &node.name).unwrap_or_else(|e| {

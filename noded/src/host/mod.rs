@@ -4,6 +4,7 @@ mod hardware;
 mod identity;
 mod troubles;
 
+pub(crate) mod affinity;
 pub(crate) mod launch_error;
 pub(crate) mod own_program;
 pub(crate) mod reading;

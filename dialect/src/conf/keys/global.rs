@@ -237,7 +237,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted_words("SwitchType", Plugin("switch", &["none", "generic", "hpe_slingshot", "nvidia_imex", "cray_aries"]), "switch/none", &["nvidia_imex"]),
     acted("TaskEpilog", Text, ""),
     acted("TaskPlugin", Plugins("task", &["affinity", "cgroup", "none", "cray_aries"]), "task/none"),
-    acted_words("TaskPluginParam", Options(words::TASK_PLUGIN_PARAM), "", &["Autobind", "Cores", "None", "OOMKillStep", "Sockets", "Threads", "Verbose"]),
+    acted_words("TaskPluginParam", Options(words::TASK_PLUGIN_PARAM), "", &["Autobind", "Cores", "None", "OOMKillStep", "SlurmdOffSpec", "Sockets", "Threads", "Verbose"]),
     acted("TaskProlog", Text, ""),
     inert("TCPTimeout", Number(U16), "2"),
     acted_words("TLSParameters", Options(words::TLS), "", in_use::TLS),

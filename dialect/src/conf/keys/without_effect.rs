@@ -71,7 +71,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("SlurmctldParameters=max_powered_nodes", Differs("any number of nodes may be powered up")),
     ("SlurmdParameters=contain_spank", Differs("plugins run outside of the job's namespace, unless it has `EntireStepInNS`")),
     ("SwitchType=cray_aries,hpe_slingshot", Differs("steps get no network id, so MPI between nodes fails where the fabric needs one")),
-    ("TaskPluginParam=SlurmdOffSpec", Differs("the daemons may run on the cores that are set aside")),
     ("TopologyParam=Dragonfly", Differs("a job gets as few leaf switches as possible")),
     ("TopologyParam=TopoOptional", Differs("every job needs one switch above all its nodes")),
 ];

@@ -222,6 +222,7 @@ pub const ALL: &[Word] = &[
     word("TaskPluginParam", "Cores", Flag, "", "Tasks are bound to cores by default."),
     word("TaskPluginParam", "None", Flag, "", "Tasks are not bound by default."),
     word("TaskPluginParam", "OOMKillStep", Flag, "", "The default of `--oom-kill-step` is 1."),
+    word("TaskPluginParam", "SlurmdOffSpec", Flag, "", "The node daemon and its supervisors stay off the cores of `CoreSpecCount` and `CpuSpecList`."),
     word("TaskPluginParam", "Sockets", Flag, "", "Tasks are bound to sockets by default."),
     word("TaskPluginParam", "Threads", Flag, "", "Tasks are bound to threads by default."),
     word("TaskPluginParam", "Verbose", Flag, "", "Tasks report their binding."),

@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 use nix::libc;
 
 use super::files::{pids, tree, write};
-use super::{CPUACCT, DEVICES, FREEZER, MEMORY};
+use super::{CPUACCT, CPUSET, DEVICES, FREEZER, MEMORY};
 use crate::containment::process::Process;
 use crate::containment::search::Search;
+use crate::host::affinity::set_affinity;
 use crate::step_protocol::confinement::{Cgroups, Hierarchy};
 
 impl Cgroups {
@@ -35,7 +36,12 @@ impl Cgroups {
         self.hierarchies.iter().try_for_each(|hierarchy| {
             // To move only the calling thread, the kernel needs no lock on all processes.
             write(&self.of_task(hierarchy, local), if hierarchy.is_unified { "cgroup.procs" } else { "tasks" }, 0)
-        })
+        })?;
+        if self.with(CPUSET).is_some() {
+            // Newer kernels keep the daemon's narrower affinity within the cpuset. The cpuset holds also if this fails.
+            let _ = set_affinity(0, self.cpus.iter().copied());
+        }
+        Ok(())
     }
 
     /// Moves another process, with all its threads, into the groups of the first task.

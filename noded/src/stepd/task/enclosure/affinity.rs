@@ -2,9 +2,10 @@
 
 use muster_dialect::binding::{MemBind, MemRule, mask_text};
 use nix::errno::Errno;
-use nix::libc::{self, c_ulong};
+use nix::libc;
 
 use super::cpu_binding::{CpuBinding, numbers};
+use crate::host::affinity::{kernel_mask, set_affinity};
 use crate::host::topology::memory_domains;
 use crate::stepd::plan::TaskPlan;
 use crate::stepd::plan::environment::Environment;
@@ -20,7 +21,8 @@ impl Binding {
     pub(super) fn apply(&self, task: &TaskPlan, node_name: &str, env: &mut Environment) -> Result<(), String> {
         let who = format!("{node_name}, task {:2} {:2} [{}]", task.global, task.local, std::process::id());
         let mask = self.cpus.of_task(task.local);
-        set_affinity(mask.iter().map(|it| it.host_number)).map_err(|e| format!("cannot bind to CPUs: {}", e.desc()))?;
+        set_affinity(0, mask.iter().map(|it| it.host_number))
+            .map_err(|e| format!("cannot bind to CPUs: {}", e.desc()))?;
         env.extend(self.cpus.variables.iter().map(|(name, value)| ((*name).to_owned(), value.clone())));
         if let Some(label) = self.cpus.label {
             let done = if label == "NONE" { "" } else { " set" };
@@ -58,14 +60,6 @@ impl Binding {
     }
 }
 
-/// The `cpu_set_t` of the C library ends at 1,024 processors.
-fn set_affinity(cpus: impl Iterator<Item = u32>) -> nix::Result<()> {
-    let mask = kernel_mask(cpus);
-    // SAFETY: the kernel reads so many bytes of the mask.
-    Errno::result(unsafe { libc::syscall(libc::SYS_sched_setaffinity, 0, size_of_val(&mask[..]), mask.as_ptr()) })
-        .map(drop)
-}
-
 fn set_memory_policy(domains: &[u32], prefers: bool) -> nix::Result<()> {
     let (mask, mode) =
         (kernel_mask(domains.iter().copied()), if prefers { libc::MPOL_PREFERRED } else { libc::MPOL_BIND });
@@ -76,14 +70,4 @@ fn set_memory_policy(domains: &[u32], prefers: bool) -> nix::Result<()> {
         Ok(_) | Err(Errno::ENOSYS) => Ok(()),
         Err(e) => Err(e),
     }
-}
-
-fn kernel_mask(numbers: impl Iterator<Item = u32>) -> Vec<c_ulong> {
-    let mut words = Vec::new();
-    for number in numbers {
-        let at = (number / c_ulong::BITS) as usize;
-        words.resize(words.len().max(at + 1), 0);
-        words[at] |= 1 << (number % c_ulong::BITS);
-    }
-    words
 }
