@@ -22,6 +22,8 @@ pub struct CgroupConf {
     /// In version 2, the group of a job is named by its id, and not by its SLUID.
     pub job_id_paths: bool,
     pub enable_controllers: bool,
+    /// `EnableExtraControllers`, with `all` spelled out.
+    pub extra_controllers: Vec<&'static str>,
     pub ignore_systemd: bool,
     pub ignore_systemd_on_failure: bool,
     /// The slice of systemd that has the jobs.
@@ -57,7 +59,7 @@ pub(super) const CGROUP: &[Key] = &[
     key("ConstrainRAMSpace", Bool, "no", Support::Acted),
     key("ConstrainSwapSpace", Bool, "no", Support::Acted),
     key("EnableControllers", Bool, "no", Support::Acted),
-    key("EnableExtraControllers", List, "", Support::Inert),
+    key("EnableExtraControllers", List, "", Support::Acted),
     key("IgnoreSystemd", Bool, "no", Support::Acted),
     key("IgnoreSystemdOnFailure", Bool, "no", Support::Acted),
     key("MaxRAMPercent", Text, "100", Support::Acted),
@@ -105,6 +107,7 @@ pub(super) fn read(lines: &[Vec<Pair>], is_used: bool, findings: &mut Findings) 
         mountpoint: text("CgroupMountpoint", "/sys/fs/cgroup"),
         job_id_paths: yes("CgroupJobIdPaths"),
         enable_controllers: yes("EnableControllers"),
+        extra_controllers: extra_controllers(&fields, findings),
         ignore_systemd: yes("IgnoreSystemd"),
         ignore_systemd_on_failure: yes("IgnoreSystemdOnFailure"),
         slice: text("CgroupSlice", "system.slice"),
@@ -117,6 +120,17 @@ pub(super) fn read(lines: &[Vec<Pair>], is_used: bool, findings: &mut Findings) 
         job_pids: fields.number("MusterJobPids").filter(|pids| *pids != 0),
         settings: fields.values(),
     }
+}
+
+fn extra_controllers(fields: &Fields, findings: &mut Findings) -> Vec<&'static str> {
+    const KEY: &str = "EnableExtraControllers";
+    const KNOWN: [&str; 5] = ["io", "pids", "rdma", "hugetlb", "misc"];
+    let Some(Value::List(words)) = fields.get(KEY) else { return Vec::new() };
+    let selects = |word: &str, name: &str| word.eq_ignore_ascii_case(name) || word.eq_ignore_ascii_case("all");
+    for word in words.iter().filter(|word| !KNOWN.iter().any(|name| selects(word, name))) {
+        findings.warn(fields.place(KEY), format!("{KEY}={word} is ignored (expected all, {})", KNOWN.join(", ")));
+    }
+    KNOWN.into_iter().filter(|name| words.iter().any(|word| selects(word, name))).collect()
 }
 
 /// A percentage such as `101.5`, in millionths.

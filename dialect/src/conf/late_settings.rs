@@ -114,6 +114,7 @@ const ALL: &[LateSetting] = &[
     key("no_file_cache", 12, |config| is_listed(config, "JobAcctGatherParams", "no_file_cache")).at_once(),
     key("PrologFlags=RunInJob", 12, |config| config.scripts.prolog_flags.run_in_job).at_once(),
     key("SlurmdOffSpec", 12, |config| is_listed(config, "TaskPluginParam", "slurmdoffspec")).at_once(),
+    key("EnableExtraControllers", 12, |config| !config.cgroup.extra_controllers.is_empty()).at_once(),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

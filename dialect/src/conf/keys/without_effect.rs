@@ -51,7 +51,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("CpuFreqDef GpuFreqDef LaunchParameters=batch_step_set_cpu_freq,interactive_step_set_cpu_freq", Differs("only `srun --cpu-freq` changes a frequency")),
     ("RestrictedCoresPerGPU TaskPluginParam=SlurmdSpecOverride", Differs("jobs get these cores too")),
     ("DisableHooks", Differs("all hooks of a container's bundle run")),
-    ("EnableExtraControllers", Differs("the cgroups of jobs lack these controllers")),
     ("InactiveLimit", Differs("an allocation whose `salloc` is lost stays until its time limit")),
     ("JobCompType=*", Differs("no records are sent there")),
     ("JobSubmitPlugins=*", Differs("this plugin does not see the jobs")),

@@ -34,4 +34,4 @@ pub(super) const MEMORY: &str = "memory";
 pub(super) const PIDS: &str = "pids";
 
 /// The controllers that a group of version 2 has only if its parent enables them.
-const DELEGATED: [&str; 4] = [CPU, CPUSET, MEMORY, PIDS];
+const DELEGATED: [&str; 8] = [CPU, CPUSET, MEMORY, PIDS, "io", "rdma", "hugetlb", "misc"];

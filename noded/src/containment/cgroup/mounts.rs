@@ -7,6 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use muster_dialect::conf::Config;
+use tracing::warn;
 
 use super::{CPU, CPUACCT, DELEGATED, delegation, files, service};
 use crate::step_protocol::confinement::Hierarchy;
@@ -30,6 +31,7 @@ pub(crate) fn find(
         && is_only_unified
     {
         delegation::enable_above(mount, base, needed);
+        delegation::enable_above(mount, base, &conf.extra_controllers);
     }
     let mut found: Vec<Hierarchy> = Vec::new();
     for controller in needed.iter().chain(welcome) {
@@ -52,6 +54,13 @@ pub(crate) fn find(
         && offers(base, CPU)
     {
         add(&mut found, base, true, CPU);
+    }
+    for controller in conf.extra_controllers.iter().copied() {
+        match &unified {
+            _ if found.iter().any(|hierarchy| hierarchy.has(controller)) => {}
+            Some(base) if is_only_unified && offers(base, controller) => add(&mut found, base, true, controller),
+            _ => warn!("EnableExtraControllers: cgroup v2 does not offer {controller} to this daemon"),
+        }
     }
     found.iter().try_for_each(delegation::take_over)?;
     Ok(found)
@@ -94,5 +103,35 @@ fn add(found: &mut Vec<Hierarchy>, base: &Path, is_unified: bool, controller: &s
     match found.iter_mut().find(|hierarchy| hierarchy.base == base) {
         Some(hierarchy) => hierarchy.controllers.push(controller.to_owned()),
         None => found.push(Hierarchy { base, is_unified, controllers: vec![controller.to_owned()] }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_dialect::conf::{Stored, parse};
+
+    use super::*;
+
+    /// What the daemon enables in a made-up hierarchy of version 2.
+    fn enabled(line: &str) -> String {
+        let mount = tempfile::tempdir().unwrap();
+        for (file, text) in [("controllers", "memory io misc"), ("procs", ""), ("subtree_control", "")] {
+            std::fs::write(mount.path().join(format!("cgroup.{file}")), text).unwrap();
+        }
+        let cgroup = format!("IgnoreSystemd=yes\nCgroupMountpoint={}\n{line}\n", mount.path().display());
+        let texts = [("slurm.conf".into(), "ClusterName=c\nSlurmctldHost=a\n".into()), ("cgroup.conf".into(), cgroup)];
+        let config = parse(&Stored(&texts), "slurm.conf").config.unwrap();
+        find(&config, "n1", "scope", &["memory"], &[]).unwrap();
+        files::read(mount.path(), "cgroup.subtree_control")
+    }
+
+    #[test]
+    fn extra_controllers_are_enabled_as_far_as_the_host_has_them() {
+        if !files::read(Path::new("/proc/self"), "cgroup").contains("0::") {
+            return println!("not tried: extra controllers: no cgroup v2");
+        }
+        assert_eq!(enabled(""), "+memory");
+        assert_eq!(enabled("EnableExtraControllers=io,rdma,odd"), "+memory +io");
+        assert_eq!(enabled("EnableExtraControllers=all"), "+memory +io +misc");
     }
 }
