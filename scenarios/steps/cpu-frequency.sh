@@ -28,3 +28,17 @@ expect "ondemand 1000 1000 0 Low" "$(xargs <out)" "a driver without the governor
 expect Low "$(shown job "${OUT##* }" CPU_max_freq)"
 run srun --cpu-freq=fast true
 expect_part '255 srun: error: unrecognized --cpu-freq argument "fast"' "$RC $ERR"
+
+# CpuFreqDef holds for steps. A batch script gets it only with its word in LaunchParameters.
+governors() {
+  local show="grep . $P/scaling_governor"
+  must scontrol reconfigure
+  must sbatch -W -o governors --wrap "$show; srun $show; srun --cpu-freq=performance $show; $show"
+  expect "$1" "$(xargs <governors)" "the script, two steps, and the script again"
+  expect "$before" "$(bash -c "$now")" "after the job"
+}
+echo CpuFreqDef=PowerSave >>"$SLURM_CONF"
+governors "ondemand powersave performance ondemand"
+echo LaunchParameters=batch_step_set_cpu_freq,interactive_step_set_cpu_freq >>"$SLURM_CONF"
+governors "powersave powersave performance powersave"
+expect powersave "$(salloc -Q srun --interactive cat "$P/scaling_governor")" "an interactive step"

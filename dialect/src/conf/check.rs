@@ -7,6 +7,7 @@ use super::extensions::TOPOLOGY_YAML;
 use super::globals::Globals;
 use super::parameters;
 use super::topologies::DEFAULT_NAME;
+use crate::cpu_frequency::CpuFrequency;
 use crate::time::TimeLimit;
 
 /// Places that are needed after the parts were put together.
@@ -20,7 +21,8 @@ pub(super) struct Places {
 
 impl Places {
     pub(super) fn of(globals: &Globals, partitions: Vec<Place>, top: Place) -> Places {
-        const CHECKED: [&str; 11] = [
+        const CHECKED: [&str; 12] = [
+            "CpuFreqDef",
             "SuspendTime",
             "SuspendExcNodes",
             "SuspendExcParts",
@@ -52,9 +54,17 @@ pub(super) fn check(config: &mut Config, places: &Places, findings: &mut Finding
         findings.warn(places.top, "no PartitionName line: no job can be submitted");
     }
     check_globals(config, places, findings);
+    check_cpu_frequency(config, places, findings);
     check_partitions(config, places, findings);
     check_billing(config, places, findings);
     check_scheduler_numbers(config, places, findings);
+}
+
+fn check_cpu_frequency(config: &Config, places: &Places, findings: &mut Findings) {
+    let value = config.setting("CpuFreqDef").map(ToString::to_string).unwrap_or_default();
+    if !value.is_empty() && CpuFrequency::parse(&value).is_err() {
+        findings.warn(places.of_setting("CpuFreqDef"), format!("CpuFreqDef={value} is ignored: it is no governor"));
+    }
 }
 
 fn check_globals(config: &Config, places: &Places, findings: &mut Findings) {

@@ -115,6 +115,13 @@ const ALL: &[LateSetting] = &[
     key("PrologFlags=RunInJob", 12, |config| config.scripts.prolog_flags.run_in_job).at_once(),
     key("SlurmdOffSpec", 12, |config| is_listed(config, "TaskPluginParam", "slurmdoffspec")).at_once(),
     key("EnableExtraControllers", 12, |config| !config.cgroup.extra_controllers.is_empty()).at_once(),
+    key("CpuFreqDef", 12, |config| is_on(config, "CpuFreqDef")).at_once(),
+    key("batch_step_set_cpu_freq", 12, |config| is_listed(config, "LaunchParameters", "batch_step_set_cpu_freq"))
+        .at_once(),
+    key("interactive_step_set_cpu_freq", 12, |config| {
+        is_listed(config, "LaunchParameters", "interactive_step_set_cpu_freq")
+    })
+    .at_once(),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

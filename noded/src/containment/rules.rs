@@ -5,6 +5,7 @@ use std::ffi::OsString;
 
 use muster_dialect::conf::parameters::DISABLE_HYDRA;
 use muster_dialect::conf::{Config, NodeConf, OciConf, Value};
+use muster_dialect::step::StepId;
 use muster_proto::durable::{NodeAllocation, StepNode};
 use tracing::{error, warn};
 
@@ -30,6 +31,9 @@ pub struct ConfinementRules {
     tmp_fs: String,
     over_memory_kill: bool,
     cpu_governors: Vec<String>,
+    default_frequency: String,
+    batch_sets_frequency: bool,
+    interactive_sets_frequency: bool,
     apparmor_profile: Option<String>,
     uses_pam: bool,
     memory_measure: MemoryMeasure,
@@ -76,6 +80,9 @@ impl ConfinementRules {
             tmp_fs: tmp_fs(config, node),
             over_memory_kill: config.over_memory_kill,
             cpu_governors: config.cpu_governors.clone(),
+            default_frequency: config.setting("CpuFreqDef").map(ToString::to_string).unwrap_or_default(),
+            batch_sets_frequency: config.launch_parameters.contains_key("batch_step_set_cpu_freq"),
+            interactive_sets_frequency: config.launch_parameters.contains_key("interactive_step_set_cpu_freq"),
             apparmor_profile: config.apparmor_profile().cloned(),
             uses_pam: config.setting("UsePAM") == Some(&Value::Bool(true)),
             memory_measure: memory_measure(config),
@@ -141,6 +148,12 @@ impl ConfinementRules {
             tmp_fs: self.tmp_fs.clone(),
             sampled_limit_bytes: if self.over_memory_kill { limit_bytes } else { 0 },
             cpu_governors: self.cpu_governors.clone(),
+            default_frequency: self.default_frequency.clone(),
+            script_sets_frequency: match StepId(launch.step) {
+                StepId::BATCH => self.batch_sets_frequency,
+                StepId::INTERACTIVE => self.interactive_sets_frequency,
+                _ => false,
+            },
             apparmor_profile: self.apparmor_profile.clone(),
             uses_pam: self.uses_pam,
             memory_measure: self.memory_measure.into(),

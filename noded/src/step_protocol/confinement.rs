@@ -55,6 +55,12 @@ pub struct Confinement {
     /// `OOMKillStep`.
     #[prost(bool, tag = "14050")]
     pub oom_kill_step: bool,
+    /// `CpuFreqDef`.
+    #[prost(string, tag = "14051")]
+    pub default_frequency: String,
+    /// This is a batch or an interactive step, and `LaunchParameters` lets it set the frequency.
+    #[prost(bool, tag = "14052")]
+    pub script_sets_frequency: bool,
 }
 
 /// What counts as the memory of a process (`JobAcctGatherParams`).

@@ -87,6 +87,8 @@ fn confinement() -> Vec<Sample> {
             signals_children: true,
             resident_limit_bytes: 6,
             disables_hydra: true,
+            script_sets_frequency: true,
+            default_frequency: "f".into(),
             oom_kill_step: true,
         }),
         Sample::of(&Cgroups {

@@ -3,7 +3,7 @@
 //! As in Slurm, this is a request: if it cannot be met, the user is told and the step runs.
 
 use std::fs::{self, File};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use muster_dialect::cpu_frequency::{CpuFrequency, Frequency};
@@ -19,6 +19,9 @@ const GOVERNOR: &str = "scaling_governor";
 const MIN: &str = "scaling_min_freq";
 const MAX: &str = "scaling_max_freq";
 const SPEED: &str = "scaling_setspeed";
+/// A batch script or an interactive shell locks another file than a step of srun, so its steps can choose for themselves.
+const SCRIPT_LOCK: &str = MAX;
+const STEP_LOCK: &str = GOVERNOR;
 /// Distance of the frequencies of a driver that has only a range, kHz.
 const STEP_KHZ: usize = 100_000;
 
@@ -27,33 +30,51 @@ pub(super) struct Policy {
     directory: PathBuf,
     /// Of steps that share a policy, only the first changes it. A later one would restore the values of the first.
     _lock: File,
+    /// `earlier` has the values of a script. If that script ends first, it restores the policy for both.
+    is_in_script: bool,
     earlier: Vec<(&'static str, String)>,
 }
 
-/// The policies that were changed for a step of srun.
+/// Returns the policies that were changed for the step.
 pub(super) fn set(state: &StepState) -> Vec<Policy> {
     let mut changed = Vec::new();
-    let asked = CpuFrequency::parse(&state.launch.task_options().cpu_frequency);
-    if let Some(asked) = asked.ok().filter(|_| StepId(state.launch.step).is_normal())
-        && let Err(e) = set_all(&state.launch, asked, &mut changed)
+    let launch = &state.launch;
+    let Some(site) = &launch.confinement else { return changed };
+    if !StepId(launch.step).is_normal() && !site.script_sets_frequency {
+        return changed;
+    }
+    if let Ok(asked) = CpuFrequency::parse(&launch.task_options().cpu_frequency) {
+        if let Err(e) = check_governor(asked, &site.cpu_governors).and_then(|()| set_all(launch, asked, &mut changed)) {
+            warn!("{}: --cpu-freq={asked} has no effect: {e:#}", state.title);
+            state.tell_srun(&format!("--cpu-freq={asked} has no effect: {e:#}"));
+        }
+    } else if let Ok(default) = CpuFrequency::parse(&site.default_frequency)
+        && let Err(e) = set_all(launch, default, &mut changed)
     {
-        warn!("{}: --cpu-freq={asked} has no effect: {e:#}", state.title);
-        state.tell_srun(&format!("--cpu-freq={asked} has no effect: {e:#}"));
+        // The user has not asked for it, and it would be in the output of every step on such a node.
+        state.narrate(|| format!("CpuFreqDef={default} has no effect: {e:#}"));
     }
     changed
 }
 
-fn set_all(launch: &Launch, asked: CpuFrequency, changed: &mut Vec<Policy>) -> Result<()> {
-    let governor = asked.governor.or(asked.min.is_none().then_some("UserSpace"));
-    let allowed = launch.confinement.as_ref().map_or(&[][..], |it| &it.cpu_governors);
-    if let Some(name) = governor.filter(|name| !allowed.iter().any(|it| it == name)) {
+fn governor(asked: CpuFrequency) -> Option<&'static str> {
+    asked.governor.or(asked.min.is_none().then_some("UserSpace"))
+}
+
+fn check_governor(asked: CpuFrequency, allowed: &[String]) -> Result<()> {
+    if let Some(name) = governor(asked).filter(|name| !allowed.iter().any(|it| it == name)) {
         bail!("governor {name} is not in CpuFreqGovernors");
     }
+    Ok(())
+}
+
+fn set_all(launch: &Launch, asked: CpuFrequency, changed: &mut Vec<Policy>) -> Result<()> {
+    let is_script = !StepId(launch.step).is_normal();
     let processors = processors(launch);
     ensure!(!processors.is_empty(), "tasks are not confined to their CPUs (TaskPlugin)");
     for number in processors.iter() {
-        if let Some(mut policy) = Policy::lock(number)? {
-            policy.change(asked, governor)?;
+        if let Some(mut policy) = Policy::lock(number, is_script)? {
+            policy.change(asked, governor(asked))?;
             changed.push(policy);
         }
     }
@@ -71,13 +92,33 @@ fn processors(launch: &Launch) -> BitSet {
     }
 }
 
+fn try_lock(directory: &Path, file: &str) -> Result<Option<File>> {
+    let lock = File::open(directory.join(file)).ok().context("this node cannot scale its CPUs")?;
+    let is_ours = flock(&lock, FlockOperation::NonBlockingLockExclusive).is_ok();
+    Ok(is_ours.then_some(lock))
+}
+
 impl Policy {
     /// `None`: it is locked, by another step or for another processor of this one.
-    fn lock(processor: u32) -> Result<Option<Self>> {
+    fn lock(processor: u32, is_script: bool) -> Result<Option<Self>> {
         let directory = PathBuf::from(format!("/sys/devices/system/cpu/cpu{processor}/cpufreq"));
-        let lock = File::open(directory.join(GOVERNOR)).ok().context("this node cannot scale its CPUs")?;
-        let is_ours = flock(&lock, FlockOperation::NonBlockingLockExclusive).is_ok();
-        Ok(is_ours.then(|| Self { directory, _lock: lock, earlier: Vec::new() }))
+        let Some(of_step) = try_lock(&directory, STEP_LOCK)? else { return Ok(None) };
+        let of_script = try_lock(&directory, SCRIPT_LOCK)?;
+        if !is_script {
+            return Ok(Some(Self {
+                directory,
+                _lock: of_step,
+                is_in_script: of_script.is_none(),
+                earlier: Vec::new(),
+            }));
+        }
+        let Some(lock) = of_script else { return Ok(None) };
+        let mut policy = Self { directory, _lock: lock, is_in_script: false, earlier: Vec::new() };
+        for file in [GOVERNOR, MAX, MIN] {
+            let value = policy.read(file)?;
+            policy.earlier.push((file, value));
+        }
+        Ok(Some(policy))
     }
 
     fn change(&mut self, asked: CpuFrequency, governor: Option<&str>) -> Result<()> {
@@ -120,6 +161,9 @@ impl Policy {
 
 impl Drop for Policy {
     fn drop(&mut self) {
+        if self.is_in_script && matches!(try_lock(&self.directory, SCRIPT_LOCK), Ok(Some(_))) {
+            return;
+        }
         for (file, value) in self.earlier.iter().rev() {
             if let Err(e) = fs::write(self.directory.join(file), value) {
                 warn!("cannot restore {}/{file} to {value}: {e}", self.directory.display());

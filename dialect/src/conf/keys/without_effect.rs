@@ -48,7 +48,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("AuthAltParameters=use_jwt_client_ids,use_jwt_client_ids_only", Differs("the identity in a token is not read: the controllers must know the user")),
     ("BurstBufferType=*", Differs("jobs get no such burst buffers")),
     ("SlurmctldHttpAuthParameters SlurmdHttpAuthParameters", Differs("controllers answer their HTTP pages to every client")),
-    ("CpuFreqDef GpuFreqDef LaunchParameters=batch_step_set_cpu_freq,interactive_step_set_cpu_freq", Differs("only `srun --cpu-freq` changes a frequency")),
+    ("GpuFreqDef", Differs("the frequencies of GPUs are not changed")),
     ("RestrictedCoresPerGPU TaskPluginParam=SlurmdSpecOverride", Differs("jobs get these cores too")),
     ("DisableHooks", Differs("all hooks of a container's bundle run")),
     ("InactiveLimit", Differs("an allocation whose `salloc` is lost stays until its time limit")),
