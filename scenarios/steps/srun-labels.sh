@@ -30,3 +30,10 @@ await 20 "0: ready" cat term.0
 must scancel -n trapped -s TERM
 wait
 expect "0: saved" "$(grep saved term.0)" "words after a signal"
+
+ln -s /dev/full full.0
+must srun -Q -w n1 -n1 -l -o full.%t seq 100000
+expect "0: slurmstepd-n1: error: labelled output is lost: cannot write its file: No space left on device" "$ERR"
+run srun -Q -w n1 -n1 -l -o ended.%t bash -c 'scancel $SLURM_JOB_ID; sleep 600'
+expect_match "0: .* CANCELLED AT .*" "$(cat ended.0)" "a line of the supervisor"
+[[ $ERR != *labelled* ]] || wrong "complete output is reported as lost"

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::rc::Rc;
 
 use muster_dialect::errno::{ESLURMD_EXECVE_FAILED, SLURM_ERROR};
+use muster_dialect::label::Label;
 use muster_dialect::step::LOGIN_FAILED;
 use muster_model::cluster::PLUGIN_FAILED;
 use muster_proto::durable::StepExit;
@@ -210,7 +211,11 @@ async fn until_ready(state: &StepState, plan: &Plan, reports: &Reports) -> Resul
     }
     match reports.next().await {
         Report::Refused(wait_status, why) => return Err(StartFailure::of_job(wait_status, why)),
-        Report::Ready(Some(handle)) => state.set_error_file(ErrorFile { handle, user: plan.user.clone() }),
+        Report::Ready(Some(handle)) => {
+            let label =
+                plan.label_width.zip(plan.tasks.first()).map(|(width, task)| Label { task: task.global, width });
+            state.set_error_file(ErrorFile { handle, user: plan.user.clone(), label });
+        }
         Report::Ready(None) | Report::Died => {}
     }
     Ok(())

@@ -23,6 +23,12 @@ impl StepState {
         self.outbox.push(from_tasks::Body::Notice(format!("slurmstepd-{}: {line}", self.launch.node_name)));
     }
 
+    /// Tells srun and the log. The step's error file may be the one that cannot be written.
+    pub(super) fn report_lost_output(&self, line: &str) {
+        warn!("{}: {line}", self.title);
+        self.tell_srun(&format!("error: {line}"));
+    }
+
     /// Shows the text of `scontrol notify`, unless too much waits already.
     pub(crate) fn pass_on_notice(&self, text: &str) {
         if !self.outbox.has_room_for_notice() || self.waiting_notices.borrow().len() >= WAITING_NOTICES_BYTES_MAX {

@@ -7,6 +7,7 @@ use std::rc::Rc;
 
 use muster_proto::durable::{EndCause, StepExit};
 use muster_proto::wire::from_tasks;
+use nix::errno::Errno;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::task::JoinSet;
 use tokio::time::{Duration, Instant, sleep, sleep_until, timeout};
@@ -25,7 +26,7 @@ use crate::spool::exit_record;
 use crate::step_protocol::messages::{EXIT_CODE_1, End, KILLED_LATE};
 
 /// If srun accepts nothing for so long after the end of the tasks, the rest of the output is dropped. Labelled files have
-/// this time in all.
+/// this time in all, once the step is being ended.
 const DRAIN: Duration = Duration::from_secs(10);
 /// For writing the notice into the job's error file, which may be on a file system that hangs.
 const NOTICE_MAX: Duration = Duration::from_secs(5);
@@ -216,7 +217,7 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         mpi: MpiAccess::default(),
         plugins: &state.plugins,
         session: session.as_ref(),
-        labels: plan.label_width.map(|width| Labels::new(width, plan.is_unbuffered)).transpose()?,
+        labels: plan.label_width.map(|width| start_labels(state, plan, width)).transpose()?,
     };
     let _frequencies = cpu_frequency::set(state);
     let ran = start_and_wait(state, &context, &mut children).await;
@@ -225,10 +226,8 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
         Ok(readers) => readers,
         Err(failure) => return Ok(not_started(state, failure).await),
     };
-    if let Some(labels) = context.labels.take()
-        && !matches!(timeout(DRAIN, labels.finish()).await, Ok(Ok(())))
-    {
-        warn!("{}: the end of the labelled output may not have reached its files", state.title);
+    if let Some(labels) = context.labels.take() {
+        finish_labels(state, labels).await;
     }
     // A shell ends at the SIGTERM of a shutdown, while its program still saves its state. systemd limits this wait.
     tokio::select! {
@@ -247,6 +246,29 @@ async fn run_tasks(state: &Rc<StepState>, plan: &Plan) -> io::Result<StepExit> {
     let _ = timeout(CLEANUP, kill_all(state)).await;
     drain(state, readers).await;
     Ok(exit(state.wait_status(), ""))
+}
+
+fn start_labels(state: &Rc<StepState>, plan: &Plan, width: usize) -> io::Result<Labels> {
+    let state = state.clone();
+    let on_failure = move |errno: Errno| {
+        state.report_lost_output(&format!("labelled output is lost: cannot write its file: {}", errno.desc()));
+    };
+    Labels::new(width, plan.is_unbuffered, on_failure)
+}
+
+/// A slow file holds the step until that is ended, as it holds a task without labels.
+async fn finish_labels(state: &StepState, labels: Labels) {
+    let deadline = async {
+        wait_for_end(state).await;
+        sleep(DRAIN).await;
+    };
+    let is_complete = tokio::select! {
+        is_complete = labels.finish() => is_complete,
+        () = deadline => false,
+    };
+    if !is_complete {
+        state.report_lost_output("the end of the labelled output may not have reached its files");
+    }
 }
 
 /// Kills what was started before the failure, and returns the step's record.
