@@ -3,6 +3,7 @@
 //! Sources: Flux RFC 13 ("Simple Process Manager Interface v1") and MPICH's "PMI v2 Wire Protocol".
 
 mod protocol;
+mod ring;
 mod sockets;
 mod wire;
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use muster_proto::wire::MpiFence;
 use muster_proto::wire::mpi_message::Body;
 
+use super::ring;
 use super::wire::{Request, Version};
 use crate::mpi_server::report::Variables;
 use crate::mpi_server::world::{World, list};
@@ -100,8 +101,13 @@ impl Protocol {
         let mut words = text.split('\0').map(str::to_owned);
         self.values.extend(std::iter::from_fn(|| words.next().zip(words.next())));
         for (task, client) in self.clients.iter_mut().enumerate() {
-            let answer = |request: Request| request.answer(if fence.failed { FAILED } else { 0 }, &[]);
-            self.effects.extend(client.fence.take().map(|request| Effect::Answer(task, answer(request))));
+            let Some(request) = client.fence.take() else { continue };
+            let answer = match request.get("cmd") {
+                _ if fence.failed => None,
+                ring::COMMAND => ring::answer(&self.world, self.world.ranks[task], &request, &self.values),
+                _ => Some(request.answer(0, &[])),
+            };
+            self.effects.push(Effect::Answer(task, answer.unwrap_or_else(|| request.answer(FAILED, &[]))));
         }
     }
 
@@ -129,7 +135,7 @@ impl Protocol {
             "get" | "kvs-get" | "info-getjobattr" => found(&request, &self.values),
             "info-putnodeattr" => self.put_for_node(&request),
             "info-getnodeattr" => return self.get_of_node(task, request),
-            "barrier_in" | "kvs-fence" => return self.enter_fence(task, request),
+            "barrier_in" | "kvs-fence" | ring::COMMAND => return self.enter_fence(task, request),
             "finalize" => {
                 // A task may run another MPI program after this one.
                 self.clients[task].version = Version::One;
@@ -180,7 +186,11 @@ impl Protocol {
     }
 
     fn enter_fence(&mut self, task: usize, request: Request) {
-        let is_new = self.clients[task].fence.replace(request).is_none();
+        let is_new = self.clients[task].fence.is_none();
+        if is_new && request.get("cmd") == ring::COMMAND {
+            self.fresh += &ring::entry(self.world.ranks[task], &request);
+        }
+        self.clients[task].fence = Some(request);
         if is_new && self.clients.iter().all(|client| client.fence.is_some()) {
             let data = std::mem::take(&mut self.fresh).into();
             self.effects.push(Effect::ToSrun(Body::Fence(MpiFence { data, ..MpiFence::default() })));
@@ -258,5 +268,24 @@ mod tests {
         assert_eq!(say(&mut server, 0, "mcmd=spawn\ntotspawns=1\nspawnssofar=1\nendcmd\n"), [refused]);
         server.on_bytes(0, &vec![b'x'; 70_000]);
         assert!(matches!(server.effects[..], [Effect::ToSrun(Body::Abort(_))]));
+    }
+
+    #[test]
+    fn a_ring_passes_through_the_ranks_node_by_node() {
+        let mut server = Protocol::new(world(&[0, 1, 0]).unwrap());
+        let mut enter = |task, value: &str| {
+            say(&mut server, task, "cmd=init pmi_version=2 pmi_subversion=0\n");
+            say(&mut server, task, &framed(&format!("cmd=ring;ring-count=1;ring-left={value};ring-right={value};")))
+        };
+        assert_eq!(enter(0, "a"), []);
+        let effects = enter(1, "c");
+        let [Effect::ToSrun(Body::Fence(own))] = &effects[..] else { panic!("{effects:?}") };
+        let data = [&own.data[..], &b"muster-ring-1\0b\0"[..]].concat().into();
+        server.on_fence(&MpiFence { data, ..MpiFence::default() });
+        let expected = [
+            Effect::Answer(0, framed("cmd=ring-response;ring-count=0;ring-left=b;ring-right=c;rc=0;")),
+            Effect::Answer(1, framed("cmd=ring-response;ring-count=1;ring-left=a;ring-right=b;rc=0;")),
+        ];
+        assert_eq!(server.effects, expected);
     }
 }
