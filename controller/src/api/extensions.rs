@@ -3,6 +3,7 @@
 use muster_dialect::conf::extensions::{self, ExtensionFile};
 use muster_dialect::conf::{Config, late_settings};
 use muster_dialect::errno;
+use muster_model::cluster::Feature;
 use muster_proto::durable::ConfigFiles;
 
 use crate::config;
@@ -26,10 +27,18 @@ pub(super) async fn check(
         feed::check(&feed).map_err(refused)?;
     }
     warnings.extend(new.check_topologies().ok().flatten().map(|why| format!("\nwarning: {why}")));
+    let lacks_includes = in_force.is_some() && level.is_some_and(|level| !Feature::ExtensionIncludes.is_in(level));
     for extension in extensions::ALL.iter().filter(|it| new.uses(it)) {
         let (name, old) = (extension.name, in_force.as_ref().and_then(|it| it.conf.extension(extension)));
         match new.extension(extension) {
             Some(file) if old.is_some_and(|old| old.text == file.text) => {}
+            // Older nodes take the line for an error.
+            Some(file) if file.has_includes() && lacks_includes => {
+                let needed = Feature::ExtensionIncludes.level();
+                return Err(refused(format!(
+                    "Include in {name} needs feature level {needed}: run \"muster upgrade status\""
+                )));
+            }
             Some(file) => check_file(controller, file, &new).await.map_err(refused)?,
             // No key turns it on, so a site turns it off by removing it.
             None if old.is_some() && *extension == extensions::PLUGSTACK => {

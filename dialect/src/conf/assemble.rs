@@ -136,6 +136,7 @@ impl Parts {
             oci: None,
             has_later_settings: false,
             extensions: Vec::new(),
+            extension_includes: Vec::new(),
             topology: self.topology,
             fence: self.fence,
         }

@@ -169,6 +169,8 @@ pub struct Config {
     /// `None`: jobs cannot have containers.
     pub oci: Option<OciConf>,
     pub extensions: Vec<super::extensions::ExtensionFile>,
+    /// Path and text of the files that extensions include.
+    pub extension_includes: Vec<(String, String)>,
     pub topology: TopologyConf,
     pub fence: FenceConf,
     /// The files have a setting of Slurm 26.11, which older versions of Muster refuse.

@@ -4,6 +4,8 @@
 //! invalid: older controllers must accept the same versions. `proposal.rs` checks it before a version is proposed.
 
 use super::clusters::{self, ListedCluster};
+use super::diagnostics::Findings;
+use super::lexer::{self, Line};
 use super::source::{SISTERS, directory_of, file_name};
 use super::{Config, Value};
 
@@ -92,6 +94,22 @@ pub struct ExtensionFile {
     pub extension: &'static Extension,
     pub path: String,
     pub text: String,
+}
+
+impl ExtensionFile {
+    /// Whether this file is written in the language of slurm.conf, and has an `Include` line.
+    pub fn has_includes(&self) -> bool {
+        if ![JOB_CONTAINER, FEATURE_HELPERS].contains(self.extension) {
+            return false;
+        }
+        let lines = lexer::lex(self.without_mark(), 0, &|_| false, &mut Findings::default());
+        lines.iter().any(|line| matches!(line, Line::Include { .. }))
+    }
+
+    /// The text without a byte order mark.
+    pub(super) fn without_mark(&self) -> &str {
+        self.text.trim_start_matches('\u{feff}')
+    }
 }
 
 impl Config {

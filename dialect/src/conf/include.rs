@@ -1,9 +1,10 @@
 //! Reads the root file and what it includes, in order, within stated bounds.
 
+use super::config::Config;
 use super::diagnostics::{Findings, Place};
 use super::extensions::{Extension, ExtensionFile};
 use super::lexer::{self, Line, Pair};
-use super::source::{Source, directory_of};
+use super::source::{Source, Stored, directory_of};
 
 /// Files may include one another this deep.
 const INCLUDE_DEPTH_MAX: usize = 8;
@@ -11,6 +12,21 @@ const INCLUDE_DEPTH_MAX: usize = 8;
 const INCLUDES_MAX: usize = 256;
 /// Bytes of one file.
 const FILE_BYTES_MAX: usize = 8 << 20;
+
+impl Config {
+    /// The lines of an extension in the language of slurm.conf, with its includes inserted.
+    pub(super) fn lines_of(
+        &self,
+        file: &ExtensionFile,
+        is_key: &dyn Fn(&str) -> bool,
+        findings: &mut Findings,
+    ) -> Vec<Vec<Pair>> {
+        let source = Stored(&self.extension_includes);
+        let mut library = Library::new(&source, &file.path, is_key);
+        library.cluster = Some(self.cluster_name.clone());
+        library.expand_extension(file, findings)
+    }
+}
 
 /// Reads files through a [`Source`] and keeps what it read.
 pub(super) struct Library<'a> {
@@ -75,9 +91,31 @@ impl<'a> Library<'a> {
         self.keep(&path, &text, at, findings).then_some(ExtensionFile { extension, path, text })
     }
 
+    /// Reads and returns the files that `extensions` include. An extension never makes a version invalid, so faults are
+    /// left to [`Config::lines_of`].
+    pub(super) fn read_extension_includes(&mut self, extensions: &[ExtensionFile]) -> Vec<(String, String)> {
+        let mut library = Library::new(self.source, &self.directory, self.is_key);
+        library.cluster.clone_from(&self.cluster);
+        let mut unreported = Findings::default();
+        for file in extensions.iter().filter(|file| file.has_includes()) {
+            library.expand_extension(file, &mut unreported);
+        }
+        for (path, text) in &library.files {
+            self.keep(path, text, Place::default(), &mut unreported);
+        }
+        library.files
+    }
+
     /// Every file that was read, once each, in the order of first reading.
     pub(super) fn into_files(self) -> Vec<(String, String)> {
         self.files
+    }
+
+    fn expand_extension(&mut self, file: &ExtensionFile, findings: &mut Findings) -> Vec<Vec<Pair>> {
+        let index = findings.open(&file.path);
+        let mut lines = Vec::new();
+        self.expand(file.without_mark(), index, &mut vec![file.path.clone()], &mut lines, findings);
+        lines
     }
 
     fn expand(

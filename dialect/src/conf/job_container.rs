@@ -2,12 +2,12 @@
 
 use super::config::Config;
 use super::diagnostics::{Findings, NOT_ENFORCED, Place, Severity};
-use super::extensions::JOB_CONTAINER;
+use super::extensions::{ExtensionFile, JOB_CONTAINER};
 use super::fields::Fields;
 use super::hosts;
 use super::keys::{self, Key, Support};
-use super::lexer::{self, Line};
 use super::nodes::NodeConf;
+use super::source::file_name;
 use super::value::Kind::{self, Bool, Count, List, Text};
 
 /// Entries of `Dirs`. Each is a mount for each job.
@@ -64,27 +64,22 @@ impl Config {
     /// `None`: jobs on this node use the directories of the host.
     pub fn job_container(&self, node: &NodeConf) -> Result<Option<JobContainer>, String> {
         let Some(file) = self.extension(&JOB_CONTAINER) else { return Ok(None) };
-        Ok(JobContainerFile::parse(&file.text)?.of_node(&node.name, &node.hostname))
+        Ok(JobContainerFile::parse(file, self)?.of_node(&node.name, &node.hostname))
     }
 }
 
 impl JobContainerFile {
     /// Returns the first error, with its line.
-    pub fn parse(text: &str) -> Result<Self, String> {
+    pub fn parse(source: &ExtensionFile, config: &Config) -> Result<Self, String> {
         let (mut file, mut findings) = (Self::default(), Findings::default());
-        let (index, is_key) = (findings.open(JOB_CONTAINER.name), |name: &str| keys::find(KEYS, name).is_some());
-        for line in lexer::lex(text.trim_start_matches('\u{feff}'), index, &is_key, &mut findings) {
-            match line {
-                Line::Include { at, .. } => findings.error(at, "Include is not supported in this file"),
-                Line::Pairs(pairs) => {
-                    file.add(Fields::read(JOB_CONTAINER.name, &pairs, KEYS, &mut findings), &mut findings)
-                }
-            }
+        let lines = config.lines_of(source, &|name| keys::find(KEYS, name).is_some(), &mut findings);
+        for pairs in lines {
+            file.add(Fields::read(source.extension.name, &pairs, KEYS, &mut findings), &mut findings);
         }
         let of_nodes = file.of_nodes.iter().map(|(_, own)| own.clone().over(&file.global));
         of_nodes.chain([file.global.clone()]).for_each(|fields| check(&fields, &mut findings));
         let error = findings.into_list().into_iter().find(|it| it.severity == Severity::Error);
-        error.map_or(Ok(file), |it| Err(format!("{}:{}: {}", it.file, it.line, it.message)))
+        error.map_or(Ok(file), |it| Err(format!("{}:{}: {}", file_name(&it.file), it.line, it.message)))
     }
 
     fn add(&mut self, line: Fields, findings: &mut Findings) {
@@ -161,11 +156,23 @@ fn check(fields: &Fields, findings: &mut Findings) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::conf::tests::site_with;
+
+    fn parse(text: &str) -> Result<JobContainerFile, String> {
+        let files = [(JOB_CONTAINER.name, text), ("c.conf", "BasePath=/included")];
+        let config = site_with("NamespaceType=namespace/tmpfs", &files).config.unwrap();
+        JobContainerFile::parse(config.extension(&JOB_CONTAINER).unwrap(), &config)
+    }
+
+    #[test]
+    fn an_included_file_counts() {
+        assert_eq!(parse("Include %c.conf").unwrap().of_node("n1", "h").unwrap().base_path, "/included");
+    }
 
     #[test]
     fn the_line_of_a_node_wins_over_global_keys() {
         let text = "\u{feff}NodeName=n[2-3] Dirs=/var/tmp/\r\nbasepath=/s/%h/%n # all\r\nNodeName=n3 BasePath=none\r\n";
-        let of = |name| JobContainerFile::parse(text).unwrap().of_node(name, "h");
+        let of = |name| parse(text).unwrap().of_node(name, "h");
         let shown = ["n1", "n2", "n3"].map(|name| of(name).map(|it| format!("{} {}", it.base_path, it.dirs.join(","))));
         assert_eq!(shown, [Some("/s/h/n1 /tmp,/dev/shm".into()), Some("/s/h/n2 /var/tmp".into()), None]);
     }
@@ -177,9 +184,9 @@ mod tests {
             ("Dirs=/a\nNodeName=n1 BasePath=/a/", "2: BasePath cannot be one of Dirs"),
             ("Dirs=/", "1: Dirs takes 1 to 64 absolute paths other than /"),
             ("Dirs=/a,/ab,/a/b", "1: Dirs has /a/b twice, or within another entry"),
-            ("Include x", "1: Include is not supported in this file"),
+            ("Include x", "1: cannot read /e/x: not part of this configuration version"),
         ] {
-            assert_eq!(JobContainerFile::parse(text).err(), Some(format!("job_container.conf:{error}")));
+            assert_eq!(parse(text).err(), Some(format!("job_container.conf:{error}")));
         }
     }
 }

@@ -246,6 +246,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     if scope == Scope::Everything {
         let used = extensions::ALL.iter().filter(|it| config.uses(it));
         config.extensions = used.filter_map(|it| library.read_extension(it, findings)).collect();
+        config.extension_includes = library.read_extension_includes(&config.extensions);
     }
     check::check(&mut config, &places, findings);
     parameters::check_ports(&config, places.of_setting("SlurmctldParameters"), findings);

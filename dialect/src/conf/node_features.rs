@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use super::Config;
 use super::diagnostics::{Findings, Place};
 use super::extensions::{ExtensionFile, FEATURE_HELPERS};
-use super::lexer::{self, Line, Pair};
+use super::lexer::Pair;
 use crate::hostlist;
 
 /// Different features in helpers.conf. The row of each node has its own.
@@ -28,6 +28,8 @@ pub struct FeatureHelpers {
     users: Vec<String>,
     pub boot_time_s: u32,
     pub exec_time_s: u32,
+    /// Before feature level 12, such a file counts as one with errors.
+    pub has_includes: bool,
 }
 
 /// A line with `Feature`.
@@ -43,28 +45,24 @@ pub struct FeatureLine {
 impl Config {
     /// `None`: the plug-in is off, or its file is missing or has errors.
     pub fn feature_helpers(&self) -> Option<FeatureHelpers> {
-        FeatureHelpers::parse(self.extension(&FEATURE_HELPERS)?).ok()
+        FeatureHelpers::parse(self.extension(&FEATURE_HELPERS)?, self).ok()
     }
 }
 
 impl Default for FeatureHelpers {
     fn default() -> Self {
         let (lines, changeable, exclusive, users) = Default::default();
-        Self { lines, changeable, exclusive, users, boot_time_s: 300, exec_time_s: 10 }
+        Self { lines, changeable, exclusive, users, boot_time_s: 300, exec_time_s: 10, has_includes: false }
     }
 }
 
 impl FeatureHelpers {
     /// `Err`: a line for each error, with its position.
-    pub fn parse(file: &ExtensionFile) -> Result<Self, String> {
-        let (mut all, mut findings) = (Self::default(), Findings::default());
-        let (index, text) = (findings.open(&file.path), file.text.trim_start_matches('\u{feff}'));
-        for line in lexer::lex(text, index, &|name| key(name).is_some(), &mut findings) {
-            let read = match line {
-                Line::Pairs(pairs) => all.read_line(&pairs),
-                Line::Include { at, .. } => Err((at, "Include is not supported in this file".to_owned())),
-            };
-            read.unwrap_or_else(|(at, why)| findings.error(at, why));
+    pub fn parse(file: &ExtensionFile, config: &Config) -> Result<Self, String> {
+        let mut all = Self { has_includes: file.has_includes(), ..Self::default() };
+        let mut findings = Findings::default();
+        for pairs in config.lines_of(file, &|name| key(name).is_some(), &mut findings) {
+            all.read_line(&pairs).unwrap_or_else(|(at, why)| findings.error(at, why));
         }
         if !findings.has_errors() {
             return Ok(all);
@@ -148,7 +146,11 @@ mod tests {
     use super::*;
 
     fn parse(text: &str) -> Result<FeatureHelpers, String> {
-        FeatureHelpers::parse(&ExtensionFile { extension: &FEATURE_HELPERS, path: "h".into(), text: text.into() })
+        let config = crate::conf::tests::site_with("", &[]).config.unwrap();
+        FeatureHelpers::parse(
+            &ExtensionFile { extension: &FEATURE_HELPERS, path: "h".into(), text: text.into() },
+            &config,
+        )
     }
 
     #[test]

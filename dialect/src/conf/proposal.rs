@@ -4,7 +4,7 @@
 //! `muster config check`, `apply`, `adopt`, `init` and the leader all use them.
 
 use super::extensions::{BUFFER_CONF, CLUSTERS, ExtensionFile, FEATURE_HELPERS, JOB_CONTAINER, TOPOLOGY_YAML};
-use super::{BufferConf, Diagnostic, FeatureHelpers, JobContainerFile, Parsed, Severity, file_name};
+use super::{BufferConf, Config, Diagnostic, FeatureHelpers, JobContainerFile, Parsed, Severity, file_name};
 
 /// Finds the faults that a Lua script shows without being run.
 pub type CheckScript = fn(&ExtensionFile) -> Result<(), String>;
@@ -36,7 +36,7 @@ impl Parsed {
         let mut faults: Vec<_> = self.diagnostics.iter().filter(|found| found.refusal.is_some()).cloned().collect();
         let Some(config) = &self.config else { return faults };
         for file in &config.extensions {
-            faults.extend(check_file(file, check_script).err().map(|why| fault(&file.path, why)));
+            faults.extend(check_file(file, config, check_script).err().map(|why| fault(&file.path, why)));
         }
         let root = self.files.first().map_or("", |(path, _)| path);
         if let Some(Err(why)) = config.feed().map(|feed| feed.check()) {
@@ -49,13 +49,13 @@ impl Parsed {
     }
 }
 
-fn check_file(file: &ExtensionFile, check_script: CheckScript) -> Result<(), String> {
+fn check_file(file: &ExtensionFile, config: &Config, check_script: CheckScript) -> Result<(), String> {
     match file.extension {
         it if it.name.ends_with(".lua") => check_script(file),
         it if *it == BUFFER_CONF => BufferConf::parse(&file.path, &file.text).map(drop),
-        it if *it == JOB_CONTAINER => JobContainerFile::parse(&file.text).map(drop),
+        it if *it == JOB_CONTAINER => JobContainerFile::parse(file, config).map(drop),
         it if *it == CLUSTERS => super::clusters::check(&file.text),
-        it if *it == FEATURE_HELPERS => FeatureHelpers::parse(file).map(drop),
+        it if *it == FEATURE_HELPERS => FeatureHelpers::parse(file, config).map(drop),
         _ => Ok(()),
     }
 }

@@ -6,11 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::diagnostics::Findings;
-use super::extensions;
 use super::include::Library;
 use super::keys;
 use super::lexer::Pair;
-use super::source::{SISTERS, Stored};
+use super::source::{SISTERS, Stored, directory_of};
 
 /// Keys of sister files that say what a line is about, beside the first keys of the lines of slurm.conf.
 const SUBJECT_KEYS: [&str; 5] = ["SwitchName", "BlockName", "Name", "Type", "Level"];
@@ -23,10 +22,10 @@ pub struct Statements(pub(super) BTreeMap<Setting, Written>);
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Setting {
     /// A sister file; empty: slurm.conf.
-    pub(super) file: &'static str,
+    pub(super) file: String,
     /// What its line is about: `PartitionName=debug`. Empty for a global key.
     pub(super) subject: String,
-    /// In lower case. Empty: the setting says that the line exists. Without a subject too: the lines of an extension.
+    /// In lower case. Empty: the setting says that the line exists. Without a subject too: the lines of another file.
     pub(super) key: String,
 }
 
@@ -60,9 +59,10 @@ impl Statements {
         for sister in SISTERS {
             library.read_sister(sister, &mut findings).into_iter().for_each(|pairs| all.add(sister, pairs));
         }
-        for (path, text) in files {
-            let Some(extension) = extensions::of_path(path, root) else { continue };
-            let whole = Setting { file: extension.name, subject: String::new(), key: String::new() };
+        let with_settings = library.into_files();
+        for (path, text) in files.iter().filter(|file| !with_settings.contains(file)) {
+            let file = path.strip_prefix(directory_of(root)).unwrap_or(path).to_owned();
+            let whole = Setting { file, subject: String::new(), key: String::new() };
             all.0.insert(whole, Written { key: String::new(), values: text.lines().map(str::to_owned).collect() });
         }
         all
@@ -73,11 +73,13 @@ impl Statements {
     pub fn diff(&self, newer: &Self) -> Vec<String> {
         let changed: Vec<&Setting> = self.changed(newer).collect();
         let is_one_line =
-            |a: &&Setting, b: &&Setting| (a.file, &a.subject) == (b.file, &b.subject) && !a.subject.is_empty();
+            |a: &&Setting, b: &&Setting| (&a.file, &a.subject) == (&b.file, &b.subject) && !a.subject.is_empty();
         let both = |line: &[&Setting]| match line {
-            [whole] if whole.subject.is_empty() && whole.key.is_empty() => {
-                changed_lines(whole.file, self.value(whole).unwrap_or_default(), newer.value(whole).unwrap_or_default())
-            }
+            [whole] if whole.subject.is_empty() && whole.key.is_empty() => changed_lines(
+                &whole.file,
+                self.value(whole).unwrap_or_default(),
+                newer.value(whole).unwrap_or_default(),
+            ),
             _ => {
                 let values = [self.line('-', line), newer.line('+', line)].into_iter().flatten();
                 values.chain(self.changed_options(newer, line[0])).collect()
@@ -88,7 +90,7 @@ impl Statements {
 
     /// Whether a global key of slurm.conf differs in `newer`.
     pub fn differs_in(&self, newer: &Self, key: &str) -> bool {
-        let setting = Setting { file: "", subject: String::new(), key: key.to_ascii_lowercase() };
+        let setting = Setting { file: String::new(), subject: String::new(), key: key.to_ascii_lowercase() };
         self.value(&setting) != newer.value(&setting)
     }
 
@@ -132,17 +134,18 @@ impl Statements {
         lines
     }
 
-    fn add(&mut self, file: &'static str, pairs: Vec<Pair>) {
+    fn add(&mut self, file: &str, pairs: Vec<Pair>) {
         let names: Vec<&str> = keys::LINES.iter().map(|(name, _)| *name).chain(SUBJECT_KEYS).collect();
         let name_of = |pair: &Pair| names.iter().find(|name| name.eq_ignore_ascii_case(&pair.key));
         let subject: Vec<String> = pairs.iter().filter_map(|it| Some(pair(name_of(it)?, &it.value))).collect();
         let subject = subject.join(" ");
         if !subject.is_empty() {
-            self.0.entry(Setting { file, subject: subject.clone(), key: String::new() }).or_default();
+            self.0.entry(Setting { file: file.to_owned(), subject: subject.clone(), key: String::new() }).or_default();
         }
         let mut keys_of_line = BTreeSet::new();
         for pair in pairs.into_iter().filter(|pair| name_of(pair).is_none()) {
-            let setting = Setting { file, subject: subject.clone(), key: pair.key.to_ascii_lowercase() };
+            let setting =
+                Setting { file: file.to_owned(), subject: subject.clone(), key: pair.key.to_ascii_lowercase() };
             let is_again_on_line = !keys_of_line.insert(setting.key.clone());
             // Several lines may have one subject, as `NodeName=DEFAULT` or `Name=gpu`, and each of them counts.
             let replaces = if subject.is_empty() { !setting.adds_up() } else { is_again_on_line };

@@ -300,7 +300,8 @@ impl Configuration {
 
     /// The leader has not checked a file of this host. With errors in it, the node has no helpers.
     pub(super) fn feature_helpers(&self) -> FeatureHelpers {
-        let parsed = self.config.extension(&conf::extensions::FEATURE_HELPERS).map(FeatureHelpers::parse);
+        let file = self.config.extension(&conf::extensions::FEATURE_HELPERS);
+        let parsed = file.map(|file| FeatureHelpers::parse(file, &self.config));
         parsed.and_then(|it| it.inspect_err(|why| warn!("{why}")).ok()).unwrap_or_default()
     }
 

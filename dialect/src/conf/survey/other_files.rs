@@ -35,8 +35,10 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         what,
     };
     let whole = |effect, remark| vec![verdict((effect, remark, String::new()))];
-    if name == JOB_CONTAINER.name && config.uses(&JOB_CONTAINER) {
-        return match JobContainerFile::parse(text) {
+    if let Some(file) = config.extension(&JOB_CONTAINER)
+        && name == file.extension.name
+    {
+        return match JobContainerFile::parse(file, config) {
             Ok(_) => whole(Effect::Enforced, "jobs get private directories"),
             Err(why) => vec![verdict((Effect::NotEnforced, &why, String::new()))],
         };

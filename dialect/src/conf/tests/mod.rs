@@ -150,3 +150,11 @@ fn the_mapping_of_topology_and_boards_matches_what_slurm_showed() {
     assert_eq!(counts, [(4, 1, 4), (8, 1, 2), (16, 2, 4)]);
     assert_eq!(config.partitions[0].over_subscribe, OverSubscribe::Yes(4));
 }
+
+/// A site with the nodes n1 to n3 on the host h, more `lines` in /e/slurm.conf, and other `files` beside it.
+pub(super) fn site_with(lines: &str, files: &[(&str, &str)]) -> super::Parsed {
+    let root = format!("ClusterName=c\nSlurmctldHost=a\nNodeName=n[1-3] NodeHostname=h Port=[7001-7003]\n{lines}");
+    let mut all = vec![("/e/slurm.conf".to_owned(), root)];
+    all.extend(files.iter().map(|(name, text)| (format!("/e/{name}"), (*text).to_owned())));
+    super::parse(&super::Stored(&all), "/e/slurm.conf")
+}

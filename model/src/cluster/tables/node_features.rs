@@ -12,7 +12,9 @@ use crate::cluster::tables::node::Node;
 impl Cluster {
     /// helpers.conf, if it is in force.
     pub(crate) fn feature_helpers(&self) -> Option<&FeatureHelpers> {
-        self.config()?.helpers.as_ref().filter(|_| self.has(Feature::FeatureHelpers))
+        let helpers = self.config()?.helpers.as_ref()?;
+        let needed = if helpers.has_includes { Feature::ExtensionIncludes } else { Feature::FeatureHelpers };
+        if self.has(needed) { Some(helpers) } else { None }
     }
 
     /// The features that a job can have activated on a node.
