@@ -33,7 +33,7 @@ pub(super) async fn check(
         match new.extension(extension) {
             Some(file) if old.is_some_and(|old| old.text == file.text) => {}
             // Older nodes take the line for an error.
-            Some(file) if file.has_includes() && lacks_includes => {
+            Some(file) if file.has_includes() && lacks_includes && *extension != extensions::MPI => {
                 let needed = Feature::ExtensionIncludes.level();
                 return Err(refused(format!(
                     "Include in {name} needs feature level {needed}: run \"muster upgrade status\""

@@ -36,6 +36,9 @@ pub const TOPOLOGY_YAML: Extension = Extension { name: "topology.yaml", ..PLUGST
 /// The other clusters of the site. It is used if it is there.
 pub const CLUSTERS: Extension = Extension { name: "clusters.conf", ..PLUGSTACK };
 
+/// The settings of PMIx. It is used if it is there.
+pub const MPI: Extension = Extension { name: "mpi.conf", ..PLUGSTACK };
+
 pub const CLI_FILTER: Extension =
     Extension { name: "cli_filter.lua", keys: &["CliFilterPlugins"], plugin: "lua", functions: &[] };
 
@@ -86,6 +89,7 @@ pub const ALL: &[Extension] = &[
     BUFFER_CONF,
     TOPOLOGY_YAML,
     CLUSTERS,
+    MPI,
 ];
 
 /// The text of an extension in one version.
@@ -99,7 +103,7 @@ pub struct ExtensionFile {
 impl ExtensionFile {
     /// Whether this file is written in the language of slurm.conf, and has an `Include` line.
     pub fn has_includes(&self) -> bool {
-        if ![JOB_CONTAINER, FEATURE_HELPERS].contains(self.extension) {
+        if ![JOB_CONTAINER, FEATURE_HELPERS, MPI].contains(self.extension) {
             return false;
         }
         let lines = lexer::lex(self.without_mark(), 0, &|_| false, &mut Findings::default());
@@ -132,7 +136,7 @@ impl Config {
         if *extension == PLUGSTACK {
             return self.setting("PlugStackConfig").is_none_or(|it| ["", PLUGSTACK.name].contains(&&*it.to_string()));
         }
-        [TOPOLOGY_YAML, CLUSTERS].contains(extension)
+        [TOPOLOGY_YAML, CLUSTERS, MPI].contains(extension)
             || extension.keys.iter().any(|key| self.plugins(key).iter().any(|plugin| plugin == extension.plugin))
     }
 

@@ -46,6 +46,7 @@ mod later;
 mod lexer;
 pub mod logging;
 mod membership;
+mod mpi;
 mod node_features;
 mod node_gres;
 mod node_sets;
@@ -99,6 +100,7 @@ pub use host_files::{LOCAL_KEYS, local_files, on_host};
 pub use hosts::NODES_MAX;
 pub use job_container::{JobContainer, JobContainerFile, NamespaceScript};
 pub use keys::{Key, Support, global_keys, partition_key};
+pub use mpi::MpiConf;
 pub use node_features::{FeatureHelpers, FeatureLine};
 pub use node_gres::NodeGres;
 pub use nodes::{ConfiguredState, NodeConf};
@@ -255,6 +257,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
         job_container::report(&config, |key| places.of_setting(key), findings);
         config.report_unknown_topology_keys(findings);
         power::settle(&mut config, |key| places.of_setting(key), findings);
+        mpi::report(&config, findings);
     }
     config.has_later_settings = findings.has_later_settings;
     config

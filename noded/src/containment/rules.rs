@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 
 use muster_dialect::conf::parameters::DISABLE_HYDRA;
-use muster_dialect::conf::{Config, NodeConf, OciConf, Value};
+use muster_dialect::conf::{Config, MpiConf, NodeConf, OciConf, Value};
 use muster_dialect::step::StepId;
 use muster_proto::durable::{NodeAllocation, StepNode};
 use tracing::{error, warn};
@@ -15,7 +15,9 @@ use super::cgroup_rules::{CgroupRules, counts_in_cgroups};
 use super::security_label::SecurityLabel;
 use super::{daemon_cores, processors};
 use crate::host::topology;
-use crate::step_protocol::confinement::{Affinity, Confinement, MemoryMeasure, NiceRule, Processor, Runtime};
+use crate::step_protocol::confinement::{
+    Affinity, Confinement, MemoryMeasure, NiceRule, PmixSettings, Processor, Runtime,
+};
 use crate::step_protocol::messages::Launch;
 
 /// Seconds between two samples if `OverMemoryKill` is set and the site takes none otherwise. Slurm's default.
@@ -42,6 +44,7 @@ pub struct ConfinementRules {
     suspend_grace_s: u32,
     signals_children: bool,
     disables_hydra: bool,
+    pmix: PmixSettings,
     oom_kill_step: bool,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
@@ -95,6 +98,7 @@ impl ConfinementRules {
                 .unwrap_or(0),
             signals_children: config.cgroup.settings.get("SignalChildrenProcesses") == Some(&Value::Bool(true)),
             disables_hydra: config.has_word(&DISABLE_HYDRA),
+            pmix: pmix(config.mpi()),
             oom_kill_step: config.task_parameters.contains_key("oomkillstep"),
             supervisor_variable,
         }
@@ -163,6 +167,7 @@ impl ConfinementRules {
             signals_children: self.signals_children,
             resident_limit_bytes: limit_bytes,
             disables_hydra: self.disables_hydra,
+            pmix: Some(self.pmix.clone()),
             oom_kill_step: self.oom_kill_step,
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
@@ -245,6 +250,10 @@ fn xauthority_directory(config: &Config, node: &NodeConf) -> String {
 
 fn tmp_fs(config: &Config, node: &NodeConf) -> String {
     config.tmp_fs.replace("%n", &node.name).replace("%h", &node.hostname)
+}
+
+fn pmix(MpiConf { variables, directory, timeout_s }: MpiConf) -> PmixSettings {
+    PmixSettings { variables, directory, timeout_s }
 }
 
 fn runtime(oci: OciConf, tmp_fs: &str) -> Runtime {

@@ -38,6 +38,10 @@ pub(super) fn configure(configuration: &Configuration, meters: &MeterSettings) {
     let config = &configuration.config;
     let mut things = programs(configuration);
     things.push(Thing::folder("TmpFS", &config.tmp_fs));
+    let pmix_directory = config.mpi().directory;
+    if !pmix_directory.is_empty() {
+        things.push(Thing::folder("PMIxCliTmpDirBase", &pmix_directory));
+    }
     things.extend(meters.inlet_thing());
     things.extend(device_files(configuration));
     things.extend(plugins(configuration.plugins().plugstack));

@@ -12,12 +12,13 @@ use super::report::{Variables, write_report};
 use super::srun::{FromSrun, ToSrun};
 use super::world::World;
 use super::{pmi, pmix};
+use crate::step_protocol::confinement::PmixSettings;
 
 pub(crate) enum Interface {
     /// With a connection to each task.
     Pmi(Vec<UnixStream>),
     /// With an empty directory of the user.
-    Pmix(PathBuf),
+    Pmix(PathBuf, PmixSettings),
 }
 
 pub(crate) struct Server {
@@ -52,8 +53,8 @@ impl Server {
                 write_report(self.report, Ok(&pmi::variables(&world)))?;
                 pmi::serve(world, sockets, from_srun, &to_srun)
             }
-            Interface::Pmix(directory) => {
-                let started = pmix::start(&world, &directory, environment, to_srun);
+            Interface::Pmix(directory, settings) => {
+                let started = pmix::start(&world, &directory, &settings, environment, to_srun);
                 write_report(self.report, started.as_ref().map(|(_, variables)| &variables[..]))?;
                 pmix::serve(&started?.0, from_srun)
             }

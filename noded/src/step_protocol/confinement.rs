@@ -61,6 +61,23 @@ pub struct Confinement {
     /// This is a batch or an interactive step, and `LaunchParameters` lets it set the frequency.
     #[prost(bool, tag = "14052")]
     pub script_sets_frequency: bool,
+    /// Daemons before 0.4.0 leave it out.
+    #[prost(message, optional, tag = "14500")]
+    pub pmix: Option<PmixSettings>,
+}
+
+/// The settings of mpi.conf.
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct PmixSettings {
+    /// `PMIxEnv`: each is `NAME=value`.
+    #[prost(string, repeated, tag = "1")]
+    pub variables: Vec<String>,
+    /// `PMIxCliTmpDirBase`; empty: not set.
+    #[prost(string, tag = "2")]
+    pub directory: String,
+    /// `PMIxTimeout`; 0: no limit.
+    #[prost(uint32, tag = "3")]
+    pub timeout_s: u32,
 }
 
 /// What counts as the memory of a process (`JobAcctGatherParams`).

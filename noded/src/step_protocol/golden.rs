@@ -7,7 +7,7 @@ use muster_proto::wire::{
     AttachStep, FromTasks, Input, LaunchStep, PidInfo, PrepareAttempt, TaskStarted, ToTasks, from_tasks, to_tasks,
 };
 
-use super::confinement::{Affinity, Cgroups, Confinement, Group, Hierarchy, Processor, Runtime};
+use super::confinement::{Affinity, Cgroups, Confinement, Group, Hierarchy, PmixSettings, Processor, Runtime};
 use super::messages::{End, FromStep, Launch, Pids, Signal, ToStep, from_step, to_step};
 
 const GOLDEN: &str = include_str!("golden.tsv");
@@ -87,10 +87,12 @@ fn confinement() -> Vec<Sample> {
             signals_children: true,
             resident_limit_bytes: 6,
             disables_hydra: true,
+            pmix: Some(PmixSettings::default()),
             script_sets_frequency: true,
             default_frequency: "f".into(),
             oom_kill_step: true,
         }),
+        Sample::of(&PmixSettings { variables: vec!["v".into()], directory: "d".into(), timeout_s: 3 }),
         Sample::of(&Cgroups {
             hierarchies,
             groups,

@@ -18,6 +18,7 @@ use super::stdio::exchange::Exchange;
 use super::task::child::{TaskContext, fork_child};
 use super::task::opening::close_others;
 use crate::mpi_server::{self, Interface, Server};
+use crate::step_protocol::confinement::PmixSettings;
 use crate::step_protocol::messages::Launch;
 
 /// For the start of the MPI server, which waits for the first message of srun.
@@ -89,9 +90,16 @@ async fn interface(name: &str, launch: &Launch, context: &TaskContext<'_>) -> io
                 context.plan.tasks.iter().map(|_| UnixStream::pair()).collect::<io::Result<_>>()?;
             Ok((Interface::Pmi(of_server), of_tasks))
         }
-        Some(MpiType::Pmix) => Ok((Interface::Pmix(pmix_directory::create(launch, context).await?), Vec::new())),
+        Some(MpiType::Pmix) => {
+            let directory = pmix_directory::create(launch, context).await?;
+            Ok((Interface::Pmix(directory, settings(launch).cloned().unwrap_or_default()), Vec::new()))
+        }
         Some(MpiType::None) | None => Err(io::Error::other("this node does not know the type")),
     }
+}
+
+pub(super) fn settings(launch: &Launch) -> Option<&PmixSettings> {
+    launch.confinement.as_ref()?.pmix.as_ref()
 }
 
 pub(super) async fn read_to_end(pipe: io::PipeReader, bytes_max: u64) -> io::Result<Vec<u8>> {

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use muster_model::agent::{AttemptKey, StepKey};
 use tracing::warn;
 
-use super::mpi::read_to_end;
+use super::mpi::{read_to_end, settings};
 use super::task::child::{TaskContext, fork_child};
 use super::task::opening::close_others;
 use crate::spool::{paths, pmix_link};
@@ -58,8 +58,9 @@ fn step_directory(launch: &Launch) -> PathBuf {
 
 fn base<'a>(launch: &'a Launch, context: &TaskContext<'a>) -> &'a str {
     let of_user = context.plan.environment.get("SLURM_PMIX_TMPDIR");
+    let of_pmix = settings(launch).map(|settings| &settings.directory);
     let of_site = launch.confinement.as_ref().map(|confinement| &confinement.tmp_fs);
-    let absolute = of_user.into_iter().chain(of_site).find(|path| path.starts_with('/'));
+    let absolute = of_user.into_iter().chain(of_pmix).chain(of_site).find(|path| path.starts_with('/'));
     absolute.map_or(FALLBACK_BASE, String::as_str)
 }
 

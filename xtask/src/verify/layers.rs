@@ -32,7 +32,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "noded/src",
-        "host, job_user, job_variables, journal, mpi_server, namespace, step_protocol ← settings, spool ← containment ← broadcast, devices, file_reading, hooks \
+        "host, job_user, job_variables, journal, namespace, step_protocol ← mpi_server, settings, spool ← containment ← broadcast, devices, file_reading, hooks \
          ← meters, supervisors ← api, session ← node_agent, stepd ← daemon",
     ),
     (

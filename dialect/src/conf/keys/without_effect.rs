@@ -40,6 +40,8 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("LaunchParameters=mpir_use_nodeaddr", Harmless("a debugger gets the host name of each task")),
     ("LaunchParameters=mem_sort,cray_net_exclusive,lustre_no_flush CommunicationParameters=CheckGhalQuiesce SchedulerParameters=no_env_cache,requeue_setup_env_fail SelectTypeParameters=OTHER_CONS_RES,OTHER_CONS_TRES SwitchType=generic", Harmless("it serves hardware or plugins that Slurm has dropped")),
     ("SchedulerParameters=Ignore_NUMA", Harmless("a NUMA node counts as a socket only with `numa_node_as_socket`")),
+    ("PMIxCollFence PMIxDebug PMIxDirectConn PMIxDirectConnEarly PMIxDirectConnUCX PMIxDirectSameArch PMIxFenceBarrier PMIxNetDevicesUCX PMIxTlsUCX", Harmless("it tunes or traces the exchange between Slurm's PMIx servers. Muster's servers exchange their data through `srun`")),
+    ("PMIxShareServerTopology", Harmless("each task finds the topology of its node by itself")),
     ("SrunArgs SrunPath", Harmless("it belongs to `scrun`")),
 
     ("AccountingStorageExternalHost", Differs("no other database gets the cluster's jobs")),
@@ -90,7 +92,7 @@ fn find(is_wanted: impl Fn(&'static str) -> bool) -> Option<Consequence> {
 mod tests {
     use super::super::{GLOBAL, Key, NODE, PARTITION, POWER_ACTION, Support};
     use super::*;
-    use crate::conf::{Kind, cgroup, oci};
+    use crate::conf::{Kind, cgroup, mpi, oci};
 
     /// Each as its key and its word.
     fn without_effect() -> Vec<(&'static str, Option<&'static str>)> {
@@ -105,7 +107,7 @@ mod tests {
             }
             _ => Vec::new(),
         };
-        let tables = [GLOBAL, NODE, PARTITION, POWER_ACTION, cgroup::CGROUP, oci::OCI];
+        let tables = [GLOBAL, NODE, PARTITION, POWER_ACTION, cgroup::CGROUP, oci::OCI, mpi::KEYS];
         // GANG and WITHIN are words of the cluster, which Slurm ignores in a partition too.
         tables.into_iter().flatten().filter(|key| key.name != "PreemptMode").flat_map(of_key).collect()
     }

@@ -31,8 +31,6 @@ pub struct Runtime {
     pub slurmd_user_uid: Option<u32>,
     /// Name of each controller in order, and whether it answers.
     pub controllers: Vec<(String, bool)>,
-    /// The PMIx plugin is there: its section is shown.
-    pub pmix: bool,
 }
 
 /// All rows of the main section: key and value.
@@ -49,10 +47,9 @@ pub fn page(config: &Config, runtime: &Runtime) -> String {
         page.push_str("\nCgroup Support Configuration:\n");
         page.push_str(&lines(&rows));
     }
-    if runtime.pmix {
+    if let Some(rows) = super::mpi::show(config) {
         page.push_str("\nMPI Plugins Configuration:\n");
-        let rows = rows::PMIX.iter().map(|(name, value)| ((*name).to_string(), (*value).to_string()));
-        page.push_str(&lines(&rows.collect::<Vec<_>>()));
+        page.push_str(&lines(&rows));
     }
     page.push('\n');
     page.push_str(&ping(&runtime.controllers));

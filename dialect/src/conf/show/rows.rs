@@ -261,22 +261,6 @@ pub(super) const ROWS: &[Row] = &[
     Key("X11Parameters"),
 ];
 
-/// The rows of the PMIx section, which mpi.conf would set: Muster does not read it.
-pub(super) const PMIX: &[(&str, &str)] = &[
-    ("PMIxCliTmpDirBase", "(null)"),
-    ("PMIxCollFence", "(null)"),
-    ("PMIxDebug", "0"),
-    ("PMIxDirectConn", "yes"),
-    ("PMIxDirectConnEarly", "no"),
-    ("PMIxDirectConnUCX", "no"),
-    ("PMIxDirectSameArch", "no"),
-    ("PMIxEnv", "(null)"),
-    ("PMIxFenceBarrier", "no"),
-    ("PMIxNetDevicesUCX", "(null)"),
-    ("PMIxTimeout", "300"),
-    ("PMIxTlsUCX", "(null)"),
-];
-
 /// The names of all rows, for the check that no key is forgotten.
 #[cfg(test)]
 pub(super) fn names() -> impl Iterator<Item = &'static str> {

@@ -59,7 +59,7 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
         "namespace.yaml" => whole(Effect::NotEnforced, "use namespace/tmpfs and job_container.conf"),
-        "knl_generic.conf" | "mpi.conf" | "scrun.lua" if pairs(text).next().is_some() => {
+        "knl_generic.conf" | "scrun.lua" if pairs(text).next().is_some() => {
             whole(Effect::Differs, "the file is not read, so its settings do not hold")
         }
         _ => whole(Effect::Ignored, "the file is not read"),

@@ -3,7 +3,7 @@
 use crate::conf::keys::without_effect::Consequence;
 use crate::conf::{FENCE_KEYS, FenceKey, Key, Severity, Support};
 use crate::conf::{burst_buffer, energy, parameters, topology_yaml};
-use crate::conf::{cgroup, gres, job_container, keys, node_features, obsolete, oci, topology, unsupported};
+use crate::conf::{cgroup, gres, job_container, keys, mpi, node_features, obsolete, oci, topology, unsupported};
 
 const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/configuration.md");
 const MARK: &str = "<!-- the rest is written by a test of dialect/ -->\n";
@@ -64,6 +64,7 @@ fn other_files() -> String {
     let others = ["all others", "no"].map(str::to_owned);
     let files = [("cgroup", cgroup::CGROUP), ("gres", gres::GRES), ("oci", oci::OCI), ("topology", topology::TOPOLOGY)];
     files.map(|(name, keys)| key_table(&format!("## {name}.conf"), keys)).concat()
+        + &key_table("## mpi.conf", mpi::KEYS)
         + &key_table("## job_container.conf", job_container::KEYS)
         + &table(
             "## helpers.conf",

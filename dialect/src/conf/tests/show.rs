@@ -17,7 +17,6 @@ fn runtime(now: &str, boot_time: &str) -> Runtime {
         slurm_user_uid: Some(0),
         slurmd_user_uid: Some(0),
         controllers: vec![("vm".to_string(), true)],
-        pmix: false,
     }
 }
 

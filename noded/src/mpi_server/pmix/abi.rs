@@ -5,6 +5,7 @@ use std::ffi::{CString, c_char, c_int, c_void};
 
 pub(super) type Status = c_int;
 pub(super) const SUCCESS: Status = 0;
+pub(super) const TIMEOUT: Status = -24;
 pub(super) const UNREACHABLE: Status = -25;
 pub(super) const NOT_SUPPORTED: Status = -47;
 pub(super) const LOST_CONNECTION: Status = -61;

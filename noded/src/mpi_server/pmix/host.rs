@@ -7,6 +7,7 @@ use std::ffi::{c_char, c_int, c_void};
 use std::io;
 use std::ptr::{null, null_mut};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::time::Duration;
 
 use bytes::Bytes;
 use muster_proto::wire::mpi_message::Body;
@@ -14,7 +15,7 @@ use muster_proto::wire::{MpiFence, MpiFetch};
 
 use super::abi::{
     Context, EventCallback, Info, ModexCallback, Module, NOT_SUPPORTED, OPERATION_SUCCEEDED, OpCallback, Proc,
-    RANK_VALID, SUCCESS, Status, UNREACHABLE,
+    RANK_VALID, SUCCESS, Status, TIMEOUT, UNREACHABLE,
 };
 use super::library::Library;
 use crate::mpi_server::srun::{FromSrun, ToSrun};
@@ -34,11 +35,30 @@ struct Host {
 #[derive(Default)]
 struct OpenCalls {
     /// By their ranks, oldest first.
-    fences: BTreeMap<Vec<u32>, VecDeque<Caller>>,
-    fetches: BTreeMap<u64, Caller>,
+    fences: BTreeMap<Vec<u32>, VecDeque<Wait>>,
+    fetches: BTreeMap<u64, Wait>,
     last_fetch: u64,
     /// Ranks between init and finalize.
     active: BTreeSet<u32>,
+}
+
+/// A question to srun that has no answer yet.
+struct Wait {
+    /// `None` after `PMIxTimeout`. The wait stays, so that no later fence gets its answer.
+    caller: Option<Caller>,
+    seconds: u32,
+}
+
+impl Wait {
+    fn new(caller: Caller) -> Self {
+        Self { caller: Some(caller), seconds: 0 }
+    }
+
+    fn answer(self, data: Bytes, failed: bool) {
+        if let Some(caller) = self.caller {
+            caller.answer(data, if failed { UNREACHABLE } else { SUCCESS });
+        }
+    }
 }
 
 /// A call that waits for data.
@@ -48,12 +68,12 @@ struct Caller(ModexCallback, Context);
 unsafe impl Send for Caller {}
 
 impl Caller {
-    fn answer(self, data: Bytes, failed: bool) {
+    fn answer(self, data: Bytes, status: Status) {
         unsafe extern "C" fn release(data: Context) {
             // SAFETY: it is the box from below, and libpmix releases it once.
             drop(unsafe { Box::from_raw(data.cast::<Vec<u8>>()) });
         }
-        let (status, data) = (if failed { UNREACHABLE } else { SUCCESS }, Vec::from(data));
+        let data = Vec::from(data);
         let (start, length) = (if data.is_empty() { null() } else { data.as_ptr() }, data.len());
         // SAFETY: the callback is called once, with its context. The data lives until it is released.
         unsafe { (self.0)(status, start, length, self.1, release, Box::into_raw(Box::new(data)).cast()) }
@@ -90,7 +110,34 @@ pub(in crate::mpi_server) fn serve(library: &Library, mut from_srun: FromSrun) -
     // libpmix reports a lost connection only after a delay.
     let unfinished = open().active.first().copied();
     unfinished.into_iter().for_each(report_lost);
+    // No call may time out while libpmix ends.
+    *open() = OpenCalls::default();
     library.finalize()
+}
+
+/// Fails the calls that have waited for other nodes for `timeout_s`. It counts its rounds and reads no clock, so the
+/// time in which a job is suspended does not count.
+pub(super) fn timeout_loop(timeout_s: u32) {
+    loop {
+        std::thread::sleep(Duration::from_secs(1));
+        for caller in count_second(timeout_s) {
+            caller.answer(Bytes::new(), TIMEOUT);
+        }
+    }
+}
+
+/// Returns the callers whose time is over.
+fn count_second(timeout_s: u32) -> Vec<Caller> {
+    let mut open = open();
+    let OpenCalls { fences, fetches, .. } = &mut *open;
+    let mut late = Vec::new();
+    for wait in fences.values_mut().flatten().chain(fetches.values_mut()) {
+        wait.seconds += 1;
+        if wait.seconds > timeout_s {
+            late.extend(wait.caller.take());
+        }
+    }
+    late
 }
 
 fn host() -> &'static Host {
@@ -180,7 +227,7 @@ unsafe extern "C" fn on_fence(
     }
     let named: BTreeSet<u32> = tasks.iter().map(|task| task.rank).collect();
     let ranks = if named.last().is_some_and(|rank| *rank >= RANK_VALID) { Vec::new() } else { Vec::from_iter(named) };
-    open().fences.entry(ranks.clone()).or_default().push_back(Caller(callback, context));
+    open().fences.entry(ranks.clone()).or_default().push_back(Wait::new(Caller(callback, context)));
     host().to_srun.send(Body::Fence(MpiFence { ranks, data: Bytes::copy_from_slice(data), failed: false }));
     SUCCESS
 }
@@ -193,7 +240,7 @@ extern "C" fn on_fetch(task: &Proc, _: *const Info, _: usize, callback: ModexCal
     let mut open = open();
     open.last_fetch += 1;
     let id = open.last_fetch;
-    open.fetches.insert(id, Caller(callback, context));
+    open.fetches.insert(id, Wait::new(Caller(callback, context)));
     drop(open);
     host().to_srun.send(Body::Fetch(MpiFetch { rank: task.rank, asking_node: host().node, id, ..MpiFetch::default() }));
     SUCCESS

@@ -10,6 +10,7 @@ use super::library::Library;
 use crate::mpi_server::report::Variables;
 use crate::mpi_server::srun::ToSrun;
 use crate::mpi_server::world::{World, list};
+use crate::step_protocol::confinement::PmixSettings;
 
 type Attributes = Vec<(&'static str, Value)>;
 
@@ -20,10 +21,13 @@ const SHARED_SETTINGS: [&str; 2] = ["PMIX_MCA_gds", "PMIX_MCA_psec"];
 pub(in crate::mpi_server) fn start(
     world: &World,
     directory: &Path,
+    settings: &PmixSettings,
     environment: &Variables,
     to_srun: ToSrun,
 ) -> io::Result<(Library, Vec<Variables>)> {
-    configure(environment);
+    let pairs = settings.variables.iter().filter_map(|pair| pair.split_once('='));
+    let of_site: Variables = pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+    configure(&of_site, environment);
     let library = Library::load()?;
     let directory = || Text(directory.to_string_lossy().into_owned());
     let job = Proc { namespace: fixed(&format!("slurm.pmix.{}", world.name)), rank: 0 };
@@ -35,15 +39,25 @@ pub(in crate::mpi_server) fn start(
         vec![("pmix.tmpdir", directory()), ("pmix.nsdir", directory()), ("pmix.tdir.rmclean", Flag(true))];
     attributes.extend(of_job(world).into_iter().chain(maps(&library, world)?).chain(of_ranks(world)));
     library.register_job(&job, world.ranks.len(), &Infos::new(attributes))?;
-    let variables =
-        world.ranks.iter().map(|&rank| library.register_task(&Proc { rank, ..job })).collect::<io::Result<_>>()?;
+    let mut variables = Vec::new();
+    for &rank in &world.ranks {
+        let mut of_task = of_site.clone();
+        of_task.extend(library.register_task(&Proc { rank, ..job })?);
+        variables.push(of_task);
+    }
+    let timeout_s = settings.timeout_s;
+    if timeout_s != 0 {
+        std::thread::Builder::new().spawn(move || host::timeout_loop(timeout_s))?;
+    }
     Ok((library, variables))
 }
 
-fn configure(environment: &Variables) {
+fn configure(of_site: &Variables, environment: &Variables) {
     // Maps stay text, which they are not if compressed. The plug-ins of hwloc would probe displays and GPUs, slowly.
     let own = [("PMIX_MCA_preg", "^compress"), ("HWLOC_PLUGINS_PATH", "")];
-    let shared = SHARED_SETTINGS.into_iter().filter_map(|name| Some((name, environment.get(name)?.as_str())));
+    let shared = SHARED_SETTINGS
+        .into_iter()
+        .filter_map(|name| Some((name, of_site.get(name).or(environment.get(name))?.as_str())));
     // SAFETY: this process has one thread.
     own.into_iter().chain(shared).for_each(|(name, value)| unsafe { std::env::set_var(name, value) });
 }

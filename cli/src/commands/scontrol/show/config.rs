@@ -83,7 +83,6 @@ async fn read(control: &Control, site: &Site, reach: &Reach) -> Result<InForce, 
             .into_iter()
             .map(|it| (it.name, it.is_up))
             .collect(),
-        pmix: false,
     };
     Ok(InForce { config, runtime, told: keys })
 }
