@@ -30,3 +30,11 @@ await 20 ready cat "out.$JOB"
 must scancel --batch --signal=USR1 $JOB
 await 20 caught tail -1 "out.$JOB"
 expect_part "container /nowhere: config.json: No such file" "$(as alice srun -w n1 --container /nowhere true 2>&1)"
+
+# A disabled hook does not run, the task sees its files, and the runtime gets the descriptor of PMI.
+sed -i '1a "hooks": {"prestart": [{"path": "/bin/false"}]},' bundle/config.json
+refused hook as alice srun -w n1 --container bundle /bin/cat /mark
+write_for_node oci.conf DisableHooks=prestart MountSpoolDir=/dev/%u CreateEnvFile=newline \
+  "RunTimeRun=\"echo \$\$ >%Z/pid; test -S /dev/fd/\$PMI_FD && $runc run $id -b %b\"" 'RunTimeKill="echo %p >%Z/killed"'
+await 15 '*PMI_RANK=0*' as alice srun -w n1 --mpi=pmi2 --container bundle /bin/cat /dev/alice/task-0/environment
+await 15 "$(cat pid)" cat killed

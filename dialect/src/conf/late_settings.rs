@@ -85,6 +85,8 @@ const ALL: &[LateSetting] = &[
     key("ENFORCE_BINDING_GRES", 12, Config::enforces_gres_binding),
     key("disable_slurm_hydra_bootstrap", 12, |config| config.has_word(&DISABLE_HYDRA)).at_once(),
     file(&extensions::MPI, 12).at_once(),
+    key("DisableHooks", 12, |config| config.oci.iter().any(|it| !it.disabled_hooks.is_empty())).at_once(),
+    key("MountSpoolDir", 12, |config| config.oci.iter().any(|it| !it.mount_spool_dir.is_empty())).at_once(),
     key("UsePAM", 12, |config| is_on(config, "UsePAM")).at_once(),
     key("VSizeFactor", 12, |config| is_on(config, "VSizeFactor")).at_once(),
     key("PropagatePrioProcess", 12, |config| is_on(config, "PropagatePrioProcess")).at_once(),

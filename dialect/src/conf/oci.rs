@@ -17,6 +17,9 @@ pub struct OciConf {
     pub kill: String,
     pub delete: String,
     pub container_path: String,
+    pub mount_spool_dir: String,
+    /// Kinds of hooks, such as `prestart`.
+    pub disabled_hooks: Vec<String>,
     /// What ends each variable in the file of `CreateEnvFile`; `None`: there is no such file.
     pub variable_end: Option<char>,
     pub ignores_config_json: bool,
@@ -40,11 +43,11 @@ pub(super) const OCI: &[Key] = &[
     key("CreateEnvFile", Choice(&["disabled", "false", "newline", "null", "true"]), Support::Acted),
     key("DebugFlags", List, Support::Inert),
     key("DisableCleanup", Bool, Support::Inert),
-    key("DisableHooks", List, Support::InertGuard),
+    key("DisableHooks", List, Support::Acted),
     key("EnvExclude", Text, Support::Acted),
     key("FileDebug", Text, Support::Inert),
     key("IgnoreFileConfigJson", Bool, Support::Acted),
-    key("MountSpoolDir", Text, Support::Inert),
+    key("MountSpoolDir", Text, Support::Acted),
     key("RunTimeCreate", Text, Support::Acted),
     key("RunTimeDelete", Text, Support::Acted),
     key("RunTimeEnvExclude", Text, Support::Acted),
@@ -76,6 +79,8 @@ pub(super) fn read(lines: &[Vec<Pair>], findings: &mut Findings) -> Option<OciCo
         kill: text("RunTimeKill"),
         delete: text("RunTimeDelete"),
         container_path: text("ContainerPath"),
+        mount_spool_dir: text("MountSpoolDir"),
+        disabled_hooks: fields.list("DisableHooks").unwrap_or_default(),
         env_exclude: text("EnvExclude"),
         runtime_env_exclude: text("RunTimeEnvExclude"),
         variable_end: match fields.text("CreateEnvFile") {

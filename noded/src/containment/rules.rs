@@ -269,6 +269,8 @@ fn runtime(oci: OciConf, tmp_fs: &str) -> Runtime {
         ignores_config_json,
         env_exclude,
         runtime_env_exclude,
+        mount_spool_dir,
+        disabled_hooks,
     } = oci;
     let cleanup = [kill, delete].into_iter().filter(|command| !command.is_empty()).collect();
     let directory = if container_path.is_empty() { tmp_fs.to_owned() } else { container_path };
@@ -284,5 +286,7 @@ fn runtime(oci: OciConf, tmp_fs: &str) -> Runtime {
         ignores_config_json,
         env_exclude,
         runtime_env_exclude,
+        mount_spool_dir,
+        disabled_hooks,
     }
 }

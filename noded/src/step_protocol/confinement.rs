@@ -231,4 +231,10 @@ pub struct Runtime {
     /// `RunTimeEnvExclude`.
     #[prost(string, tag = "11001")]
     pub runtime_env_exclude: String,
+    /// `MountSpoolDir`.
+    #[prost(string, tag = "12000")]
+    pub mount_spool_dir: String,
+    /// `DisableHooks`.
+    #[prost(string, repeated, tag = "12001")]
+    pub disabled_hooks: Vec<String>,
 }

@@ -121,6 +121,8 @@ fn confinement() -> Vec<Sample> {
             ignores_config_json: true,
             env_exclude: "e".into(),
             runtime_env_exclude: "r".into(),
+            mount_spool_dir: "m".into(),
+            disabled_hooks: vec!["h".into()],
         }),
     ]
 }

@@ -59,8 +59,9 @@ pub(super) async fn remove_containers(state: &Rc<StepState>, context: &TaskConte
     let Some(container) = &context.enclosure.container else { return };
     for task in context.plan.tasks.iter().take_while(|_| !state.is_past_lease()) {
         let started = Instant::now();
+        let pid = state.tasks.unreused_pid(task.global);
         let remove = |env: &_| {
-            container.remove(task.global, env);
+            container.remove(task.global, &context.plan.work_dir, pid, env);
             0
         };
         wait(state, "of the container", child::spawn_after(context, task, remove), children).await;

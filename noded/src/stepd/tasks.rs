@@ -54,6 +54,14 @@ impl Tasks {
         tasks.iter().filter(|task| task.status.is_none()).filter_map(|task| Pid::from_raw(task.pid)).collect()
     }
 
+    /// The process id of a task, unless the task has ended and another process has got its id.
+    pub(super) fn unreused_pid(&self, global: u32) -> Option<i32> {
+        let tasks = self.0.borrow();
+        let task = tasks.iter().find(|task| task.global == global)?;
+        let is_reused = task.status.is_some() && crate::containment::process::read(task.pid).is_some();
+        if is_reused { None } else { Some(task.pid) }
+    }
+
     /// How the step ends. A task that still lives was killed. `None` if there was no task.
     pub(super) fn highest_status(&self) -> Option<u32> {
         self.0.borrow().iter().map(|task| task.status.unwrap_or(libc::SIGKILL) as u32).max()

@@ -237,7 +237,7 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String], of_login: Op
         return fail(&format!("cannot stop the task for the debugger: {}", errno.desc()));
     }
     let Some(container) = &context.enclosure.container else { return execute(argv, &env, plan.virtual_limit_bytes) };
-    let ran = container.run(task.global, argv, &env);
+    let ran = container.run(task.global, &plan.work_dir, argv, &env);
     ran.unwrap_or_else(|e| fail(&format!("container {}: {e:#}", container.bundle)))
 }
 

@@ -39,8 +39,25 @@ impl Bundle {
         Ok(Self { config, root })
     }
 
+    /// Removes the hooks of these kinds.
+    pub(super) fn disable_hooks(&mut self, kinds: &[String]) {
+        if let Some(hooks) = self.config.get_mut("hooks").and_then(Value::as_object_mut) {
+            hooks.retain(|kind, _| !kinds.iter().any(|disabled| disabled.eq_ignore_ascii_case(kind)));
+        }
+    }
+
+    /// Shows a path of the host in the container.
+    pub(super) fn bind(&mut self, source: &str, destination: &str) {
+        let mut mounts = self.config["mounts"].as_array().cloned().unwrap_or_default();
+        mounts.push(json!({ "destination": destination, "type": "none", "source": source, "options": ["bind"] }));
+        self.config["mounts"] = mounts.into();
+    }
+
     /// The variables of the job replace those of the bundle. `is_script`: the program is a file of the host.
-    pub(super) fn for_task(self, argv: &[String], env: &Environment, is_script: bool) -> String {
+    pub(super) fn for_task(mut self, argv: &[String], env: &Environment, is_script: bool) -> String {
+        if is_script {
+            self.bind(&argv[0], SCRIPT);
+        }
         let mut config = self.config;
         let list = |value: &Value| value.as_array().cloned().unwrap_or_default();
         let mut variables = list(&config["process"]["env"]);
@@ -51,9 +68,6 @@ impl Bundle {
         config["process"]["args"] = argv.into();
         config["process"]["terminal"] = std::io::stdin().is_terminal().into();
         if is_script {
-            let mut mounts = list(&config["mounts"]);
-            mounts.push(json!({ "destination": SCRIPT, "type": "none", "source": argv[0], "options": ["bind"] }));
-            config["mounts"] = mounts.into();
             config["process"]["args"][0] = SCRIPT.into();
         }
         config.to_string()

@@ -46,9 +46,9 @@ impl<'a> Container<'a> {
     }
 
     /// Replaces this process by the runtime, or returns the exit code of the container.
-    pub(crate) fn run(&self, task: u32, argv: &[String], env: &Environment) -> Result<i32> {
-        let (directory, mut letters) = self.letters(task);
-        let root = self.write_files(&directory, argv, &without_matches(env, &self.runtime.env_exclude)?)?;
+    pub(crate) fn run(&self, task: u32, work_dir: &str, argv: &[String], env: &Environment) -> Result<i32> {
+        let (directory, mut letters) = self.letters(task, work_dir);
+        let root = self.write_files(&directory, &letters, argv, &without_matches(env, &self.runtime.env_exclude)?)?;
         let env = &without_matches(env, &self.runtime.runtime_env_exclude)?;
         letters.extend([('r', vec![root.to_string_lossy().into_owned()]), ('@', argv.to_vec())]);
         let command = |pattern| shell(pattern, &letters, env);
@@ -68,8 +68,9 @@ impl<'a> Container<'a> {
     }
 
     /// Removes what is left of a task's container. Commands fail if the runtime has done that already.
-    pub(crate) fn remove(&self, task: u32, env: &Environment) {
-        let (directory, letters) = self.letters(task);
+    pub(crate) fn remove(&self, task: u32, work_dir: &str, pid: Option<i32>, env: &Environment) {
+        let (directory, mut letters) = self.letters(task, work_dir);
+        letters.extend(pid.map(|pid| ('p', vec![pid.to_string()])));
         if let Ok(env) = without_matches(env, &self.runtime.runtime_env_exclude) {
             self.runtime.cleanup.iter().for_each(|pattern| _ = shell(pattern, &letters, &env).status());
         }
@@ -77,7 +78,7 @@ impl<'a> Container<'a> {
     }
 
     /// Returns the root file system.
-    fn write_files(&self, directory: &Path, argv: &[String], env: &Environment) -> Result<PathBuf> {
+    fn write_files(&self, directory: &Path, letters: &Letters, argv: &[String], env: &Environment) -> Result<PathBuf> {
         make_private(directory).context(directory.display().to_string())?;
         let end = &self.runtime.variable_end;
         if !end.is_empty() {
@@ -87,14 +88,20 @@ impl<'a> Container<'a> {
         if self.runtime.ignores_config_json {
             return Ok(PathBuf::from(&self.bundle));
         }
-        let bundle = Bundle::read(Path::new(&self.bundle))?;
+        let mut bundle = Bundle::read(Path::new(&self.bundle))?;
+        bundle.disable_hooks(&self.runtime.disabled_hooks);
+        if !self.runtime.mount_spool_dir.is_empty() {
+            // Slurm mounts the directory of the step, which has one of this name for each task.
+            let pattern = format!("{}/task-%t", self.runtime.mount_spool_dir);
+            bundle.bind(&directory.to_string_lossy(), &expand(&pattern, letters, str::to_owned));
+        }
         let root = bundle.root.clone();
         fs::write(directory.join(CONFIG), bundle.for_task(argv, env, self.launch.step == StepId::BATCH.0))?;
         Ok(root)
     }
 
     /// The directory of the task's files, and the letters of oci.conf(5).
-    fn letters(&self, task: u32) -> (PathBuf, Letters) {
+    fn letters(&self, task: u32, work_dir: &str) -> (PathBuf, Letters) {
         let order = self.launch.order.as_ref().expect("tasks come from an order");
         let ids = [
             ('j', self.launch.job_id().to_string()),
@@ -103,6 +110,7 @@ impl<'a> Container<'a> {
             ('t', task.to_string()),
             ('u', order.job.as_ref().map(|job| job.identity.user_name.clone()).unwrap_or_default()),
             ('U', getuid().to_string()),
+            ('Z', work_dir.to_owned()),
         ];
         let mut letters: Letters = ids.map(|(letter, text)| (letter, vec![text])).into();
         let parent = expand(&self.runtime.directory, &letters, str::to_owned);
