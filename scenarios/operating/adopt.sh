@@ -41,11 +41,11 @@ must muster config check site/slurm.conf
 expect_part "ring is not supported by this version, so topology.conf is used" "$OUT"
 echo '- {topology: t, flat: true}' >site/topology.yaml
 must muster adopt site --dry-run
-touch site/namespace.yaml
+touch site/resources.yaml
 run muster config check site/slurm.conf
-expect_match "1 .*not enforced: namespace.yaml. See.*" "$RC $ERR"
+expect_match "1 .*not enforced: resources.yaml. See.*" "$RC $ERR"
 run muster adopt site --dry-run
-expect_match "1 namespace.yaml .*" "$RC $(rows 'NOT ENFORCED')"
+expect_match "1 resources.yaml .*" "$RC $(rows 'NOT ENFORCED')"
 
 sed -i 's/bf_window=60/&,max_switch_wait=24:00:00/' site/slurm.conf
 run muster adopt site --dry-run

@@ -52,6 +52,9 @@ pub const JOB_CONTAINER: Extension = Extension {
     functions: &[],
 };
 
+pub const NAMESPACE_YAML: Extension =
+    Extension { name: "namespace.yaml", keys: &["NamespaceType"], plugin: "linux", functions: &[] };
+
 pub const FEATURE_HELPERS: Extension =
     Extension { name: "helpers.conf", keys: &["NodeFeaturesPlugins"], plugin: "helpers", functions: &[] };
 
@@ -90,6 +93,7 @@ pub const ALL: &[Extension] = &[
     TOPOLOGY_YAML,
     CLUSTERS,
     MPI,
+    NAMESPACE_YAML,
 ];
 
 /// The text of an extension in one version.

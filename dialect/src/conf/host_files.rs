@@ -48,7 +48,7 @@ fn is_local_file(name: &str, text: &str, version: &[(String, String)]) -> bool {
     let is_absent = !version.iter().any(|(path, _)| file_name(path) == name);
     let names_nodes = |line: &str| line.split('#').next().is_some_and(|it| it.to_lowercase().contains("nodename"));
     match name {
-        "cgroup.conf" | "job_container.conf" | "mpi.conf" | "oci.conf" => is_absent,
+        "cgroup.conf" | "job_container.conf" | "mpi.conf" | "namespace.yaml" | "oci.conf" => is_absent,
         "gres.conf" | "helpers.conf" => is_absent || !text.lines().any(names_nodes),
         "plugstack.conf" => true,
         _ => false,

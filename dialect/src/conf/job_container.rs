@@ -1,11 +1,12 @@
-//! `job_container.conf`: the directories that each job has for itself. It is read from its [extension](super::extensions).
+//! `job_container.conf` and `namespace.yaml`: the directories that each job has for itself.
 
 use super::config::Config;
 use super::diagnostics::{Findings, NOT_ENFORCED, Place, Severity};
-use super::extensions::{ExtensionFile, JOB_CONTAINER};
+use super::extensions::{ExtensionFile, JOB_CONTAINER, NAMESPACE_YAML};
 use super::fields::Fields;
 use super::hosts;
 use super::keys::{self, Key, Support};
+use super::namespace_yaml;
 use super::nodes::NodeConf;
 use super::source::file_name;
 use super::value::Kind::{self, Bool, Count, List, Text};
@@ -23,6 +24,8 @@ pub struct JobContainer {
     pub dirs: Vec<String>,
     pub shared: bool,
     pub entire_step: bool,
+    /// namespace.yaml needs a higher feature level.
+    pub is_from_yaml: bool,
     pub init_script: Option<NamespaceScript>,
     pub clone_script: Option<NamespaceScript>,
     pub clone_epilog: Option<NamespaceScript>,
@@ -40,6 +43,9 @@ pub struct NamespaceScript {
 pub struct JobContainerFile {
     global: Fields,
     of_nodes: Vec<(Vec<String>, Fields)>,
+    is_yaml: bool,
+    /// The options of namespace.yaml that have no effect.
+    left_out: Vec<String>,
 }
 
 const fn key(name: &'static str, kind: Kind) -> Key {
@@ -63,8 +69,17 @@ pub(super) const KEYS: &[Key] = &[
 impl Config {
     /// `None`: jobs on this node use the directories of the host.
     pub fn job_container(&self, node: &NodeConf) -> Result<Option<JobContainer>, String> {
-        let Some(file) = self.extension(&JOB_CONTAINER) else { return Ok(None) };
-        Ok(JobContainerFile::parse(file, self)?.of_node(&node.name, &node.hostname))
+        let Some(file) = self.namespace_file() else { return Ok(None) };
+        match JobContainerFile::parse(file, self) {
+            Ok(parsed) => Ok(parsed.of_node(&node.name, &node.hostname)),
+            // Older releases have ignored this file, so it only causes a warning.
+            Err(_) if *file.extension == NAMESPACE_YAML => Ok(None),
+            Err(why) => Err(why),
+        }
+    }
+
+    pub(super) fn namespace_file(&self) -> Option<&ExtensionFile> {
+        self.extension(&JOB_CONTAINER).or(self.extension(&NAMESPACE_YAML))
     }
 }
 
@@ -72,14 +87,25 @@ impl JobContainerFile {
     /// Returns the first error, with its line.
     pub fn parse(source: &ExtensionFile, config: &Config) -> Result<Self, String> {
         let (mut file, mut findings) = (Self::default(), Findings::default());
-        let lines = config.lines_of(source, &|name| keys::find(KEYS, name).is_some(), &mut findings);
+        file.is_yaml = *source.extension == NAMESPACE_YAML;
+        let lines = if file.is_yaml {
+            let translation = namespace_yaml::translate(source.without_mark())?;
+            file.left_out.extend(translation.left_out);
+            translation.lines
+        } else {
+            config.lines_of(source, &|name| keys::find(KEYS, name).is_some(), &mut findings)
+        };
         for pairs in lines {
             file.add(Fields::read(source.extension.name, &pairs, KEYS, &mut findings), &mut findings);
         }
         let of_nodes = file.of_nodes.iter().map(|(_, own)| own.clone().over(&file.global));
         of_nodes.chain([file.global.clone()]).for_each(|fields| check(&fields, &mut findings));
         let error = findings.into_list().into_iter().find(|it| it.severity == Severity::Error);
-        error.map_or(Ok(file), |it| Err(format!("{}:{}: {}", file_name(&it.file), it.line, it.message)))
+        match error {
+            None => Ok(file),
+            Some(error) if file.is_yaml => Err(error.message),
+            Some(error) => Err(format!("{}:{}: {}", file_name(&error.file), error.line, error.message)),
+        }
     }
 
     fn add(&mut self, line: Fields, findings: &mut Findings) {
@@ -104,6 +130,7 @@ impl JobContainerFile {
             dirs: dirs(&fields),
             shared: is_on("Shared"),
             entire_step: is_on("EntireStepInNS"),
+            is_from_yaml: self.is_yaml,
             init_script: script("InitScript"),
             clone_script: script("CloneNSScript"),
             clone_epilog: script("CloneNSEpilog"),
@@ -114,13 +141,18 @@ impl JobContainerFile {
 /// Warns of a key that asks for a namespace which jobs do not get.
 pub(super) fn report(config: &Config, place: impl Fn(&'static str) -> Place, findings: &mut Findings) {
     for key in JOB_CONTAINER.keys {
-        let condition = match config.plugins(key).concat().as_str() {
+        let what = match config.plugins(key).concat().as_str() {
             "" | "none" => continue,
             "tmpfs" if config.extension(&JOB_CONTAINER).is_some() => continue,
-            "tmpfs" => format!(" without {}", JOB_CONTAINER.name),
-            other => format!("={other}"),
+            "tmpfs" => format!("{key} without {}", JOB_CONTAINER.name),
+            "linux" => match config.extension(&NAMESPACE_YAML).map(|file| JobContainerFile::parse(file, config)) {
+                Some(Ok(file)) if file.left_out.is_empty() => continue,
+                Some(Ok(file)) => format!("{} in {}", file.left_out.join(", "), NAMESPACE_YAML.name),
+                Some(Err(_)) | None => format!("{key} without a valid {}", NAMESPACE_YAML.name),
+            },
+            other => format!("{key}={other}"),
         };
-        findings.warn(place(key), format!("{key}{condition} {NOT_ENFORCED}"));
+        findings.warn(place(key), format!("{what} {NOT_ENFORCED}"));
     }
 }
 

@@ -47,6 +47,7 @@ mod lexer;
 pub mod logging;
 mod membership;
 mod mpi;
+mod namespace_yaml;
 mod node_features;
 mod node_gres;
 mod node_sets;

@@ -3,7 +3,9 @@
 //! They are stricter than [`parse`](super::parse), which must accept every version that any release has stored.
 //! `muster config check`, `apply`, `adopt`, `init` and the leader all use them.
 
-use super::extensions::{BUFFER_CONF, CLUSTERS, ExtensionFile, FEATURE_HELPERS, JOB_CONTAINER, TOPOLOGY_YAML};
+use super::extensions::{
+    BUFFER_CONF, CLUSTERS, ExtensionFile, FEATURE_HELPERS, JOB_CONTAINER, NAMESPACE_YAML, TOPOLOGY_YAML,
+};
 use super::{BufferConf, Config, Diagnostic, FeatureHelpers, JobContainerFile, Parsed, Severity, file_name};
 
 /// Finds the faults that a Lua script shows without being run.
@@ -53,7 +55,7 @@ fn check_file(file: &ExtensionFile, config: &Config, check_script: CheckScript) 
     match file.extension {
         it if it.name.ends_with(".lua") => check_script(file),
         it if *it == BUFFER_CONF => BufferConf::parse(&file.path, &file.text).map(drop),
-        it if *it == JOB_CONTAINER => JobContainerFile::parse(file, config).map(drop),
+        it if [JOB_CONTAINER, NAMESPACE_YAML].contains(it) => JobContainerFile::parse(file, config).map(drop),
         it if *it == CLUSTERS => super::clusters::check(&file.text),
         it if *it == FEATURE_HELPERS => FeatureHelpers::parse(file, config).map(drop),
         _ => Ok(()),

@@ -54,6 +54,9 @@ impl JobNamespace<'_> {
             return Ok(());
         };
         let conf = conf.clone().map_err(Error::msg)?;
+        if conf.is_from_yaml && !Feature::NamespaceYaml.is_in(facts.feature_level) {
+            return Ok(());
+        }
         for path in [self.context.spool.clone(), self.site.slurm_conf.into()] {
             let copy = conf.clone();
             // May wait: `in_base_path` runs it in its lane.

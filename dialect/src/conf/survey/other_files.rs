@@ -1,7 +1,7 @@
 //! The files of a Slurm site that Muster does not read.
 
 use super::super::config::Config;
-use super::super::extensions::{JOB_CONTAINER, TOPOLOGY_YAML};
+use super::super::extensions::TOPOLOGY_YAML;
 use super::super::job_container::JobContainerFile;
 use super::super::lexer::{Pair, pairs};
 use super::super::retention::Retention;
@@ -35,7 +35,7 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         what,
     };
     let whole = |effect, remark| vec![verdict((effect, remark, String::new()))];
-    if let Some(file) = config.extension(&JOB_CONTAINER)
+    if let Some(file) = config.namespace_file()
         && name == file.extension.name
     {
         return match JobContainerFile::parse(file, config) {
@@ -58,7 +58,6 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
         "acct_gather.conf" => config.energy().read_file(text).into_iter().map(of_acct_gather).map(verdict).collect(),
         "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
-        "namespace.yaml" => whole(Effect::NotEnforced, "use namespace/tmpfs and job_container.conf"),
         "knl_generic.conf" | "scrun.lua" if pairs(text).next().is_some() => {
             whole(Effect::Differs, "the file is not read, so its settings do not hold")
         }

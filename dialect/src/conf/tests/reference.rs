@@ -102,9 +102,8 @@ fn key_table(heading: &str, keys: &[Key]) -> String {
 fn effect(name: &str, support: Support) -> String {
     let is_supported = |word: &&str| !unsupported::UNSUPPORTED.iter().any(|row| (row.0, row.1) == (name, *word));
     match support {
-        // These two have checks of their own.
+        // It has a check of its own.
         Support::Acted if name == "ArchiveScript" => "refused".to_owned(),
-        Support::Acted if name == "NamespaceType" => "only `tmpfs`".to_owned(),
         Support::Acted => "yes".to_owned(),
         Support::ActedWords([]) => "no".to_owned(),
         Support::ActedWords(words) => {
