@@ -45,6 +45,7 @@ pub struct ConfinementRules {
     signals_children: bool,
     disables_hydra: bool,
     pmix: PmixSettings,
+    contains_plugins: bool,
     oom_kill_step: bool,
     supervisor_variable: Option<(OsString, OsString)>,
     scopes: Scopes,
@@ -99,6 +100,7 @@ impl ConfinementRules {
             signals_children: config.cgroup.settings.get("SignalChildrenProcesses") == Some(&Value::Bool(true)),
             disables_hydra: config.has_word(&DISABLE_HYDRA),
             pmix: pmix(config.mpi()),
+            contains_plugins: config.slurmd_parameters.contains_key("contain_spank"),
             oom_kill_step: config.task_parameters.contains_key("oomkillstep"),
             supervisor_variable,
         }
@@ -168,6 +170,7 @@ impl ConfinementRules {
             resident_limit_bytes: limit_bytes,
             disables_hydra: self.disables_hydra,
             pmix: Some(self.pmix.clone()),
+            contains_plugins: self.contains_plugins,
             oom_kill_step: self.oom_kill_step,
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);

@@ -15,4 +15,4 @@ mod removal;
 pub(crate) use directory::{JobDirectory, remove_unlinked};
 pub(crate) use imex::show_imex_channel;
 pub(crate) use login::share_with_login;
-pub(crate) use mounts::enter;
+pub(crate) use mounts::{enter, visit};

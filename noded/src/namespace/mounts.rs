@@ -29,6 +29,21 @@ pub(crate) fn enter(handle: &str) -> io::Result<()> {
     entered.map_err(|e| io::Error::other(format!("cannot enter the namespace of the job: {e}")))
 }
 
+/// Runs `work` in a job's namespace, and returns to the `/` of the present one. Only runs it if `handle` is empty.
+pub(crate) fn visit<T>(handle: &str, work: impl FnOnce() -> T) -> io::Result<T> {
+    if handle.is_empty() {
+        return Ok(work());
+    }
+    let outer = File::open(OWN_NAMESPACE)?;
+    // A thread cannot change its namespace while it shares its root with others, and `work` may start one too.
+    unshare(CloneFlags::CLONE_FS)?;
+    enter(handle)?;
+    let result = work();
+    unshare(CloneFlags::CLONE_FS)?;
+    setns(outer, CloneFlags::CLONE_NEWNS)?;
+    Ok(result)
+}
+
 /// A new namespace, in which `Dirs` are empty directories of `uid` within `directory`.
 pub(super) fn create(directory: &Path, conf: &JobContainer, uid: u32) -> Result<File> {
     in_own_thread(|| {

@@ -64,6 +64,9 @@ pub struct Confinement {
     /// Daemons before 0.4.0 leave it out.
     #[prost(message, optional, tag = "14500")]
     pub pmix: Option<PmixSettings>,
+    /// `contain_spank`.
+    #[prost(bool, tag = "14501")]
+    pub contains_plugins: bool,
 }
 
 /// The settings of mpi.conf.

@@ -88,6 +88,7 @@ fn confinement() -> Vec<Sample> {
             resident_limit_bytes: 6,
             disables_hydra: true,
             pmix: Some(PmixSettings::default()),
+            contains_plugins: true,
             script_sets_frequency: true,
             default_frequency: "f".into(),
             oom_kill_step: true,

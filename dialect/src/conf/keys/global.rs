@@ -212,7 +212,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("SlurmdDebug", Level, "info"),
     inert_guard("SlurmdHttpAuthParameters", List, ""),
     acted("SlurmdLogFile", Text, ""),
-    acted_words("SlurmdParameters", Options(words::SLURMD), "", &["allow_ecores", "config_overrides", "l3cache_as_socket", "muster_inlet", "numa_node_as_socket", "shutdown_on_reboot"]),
+    acted_words("SlurmdParameters", Options(words::SLURMD), "", &["allow_ecores", "config_overrides", "contain_spank", "l3cache_as_socket", "muster_inlet", "numa_node_as_socket", "shutdown_on_reboot"]),
     acted("SlurmdPidFile", Text, "/var/run/slurmd.pid"),
     acted("SlurmdPort", Number(U16), "6818"),
     acted("SlurmdSpoolDir", Text, "/var/spool/slurmd"),

@@ -68,7 +68,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ,ONE_TASK_PER_SHARING_GRES", Differs("a job has parts of one GPU on a node, which all its tasks share")),
     ("SlurmctldParameters=allow_user_triggers", Differs("SlurmUser may set triggers, and no other user")),
     ("SlurmctldParameters=max_powered_nodes", Differs("any number of nodes may be powered up")),
-    ("SlurmdParameters=contain_spank", Differs("plugins run outside of the job's namespace, unless it has `EntireStepInNS`")),
     ("SwitchType=cray_aries,hpe_slingshot", Differs("steps get no network id, so MPI between nodes fails where the fabric needs one")),
     ("TopologyParam=Dragonfly", Differs("a job gets as few leaf switches as possible")),
     ("TopologyParam=TopoOptional", Differs("every job needs one switch above all its nodes")),

@@ -215,6 +215,7 @@ pub const ALL: &[Word] = &[
     USER_RESERVATION_DELETE,
     word("SlurmdParameters", "allow_ecores", Flag, "", "Efficiency cores always count, also without this option."),
     word("SlurmdParameters", "config_overrides", Flag, "", "Less hardware than configured does not drain a node."),
+    word("SlurmdParameters", "contain_spank", Flag, "", "`user_init`, `task_post_fork` and `task_exit` of SPANK plugins see the job's private directories."),
     word("SlurmdParameters", "l3cache_as_socket", Flag, "", "Each L3 cache counts as a socket."),
     word("SlurmdParameters", "muster_inlet", Sensor, "", "Where a node reads its inlet temperature.").if_wrong(Some("no temperature is read")),
     word("SlurmdParameters", "numa_node_as_socket", Flag, "", "Each NUMA node counts as a socket."),

@@ -36,6 +36,8 @@ pub(crate) struct Plugins {
     pub(super) gate: RefCell<Option<(PipeReader, PipeWriter)>>,
     /// Why a batch script must not run. Its task only writes this to the output file, which it opens as the user.
     pub(super) refusal: RefCell<Option<String>>,
+    /// With `contain_spank`, the handle of the job's namespace. Otherwise empty.
+    namespace: RefCell<String>,
 }
 
 impl Plugins {
@@ -45,6 +47,9 @@ impl Plugins {
             Plugstack { path: launch.plugstack.clone(), directories: launch.plugin_directories.clone(), fetched: None };
         if !job_variables::has_plugins(launch.facts(), &plugstack) {
             return Ok(());
+        }
+        if launch.confinement.as_ref().is_some_and(|it| it.contains_plugins) {
+            self.namespace.replace(launch.namespace.clone());
         }
         describe(launch, plan);
         self.add_late_variables(&mut host().environment);
@@ -56,7 +61,8 @@ impl Plugins {
             stack.call(Callback::InitPostOpt)?;
             // The user sees these only after a failure.
             take_messages().iter().for_each(|line| tracing::info!("{line}"));
-            plan.map_or(Ok(()), |plan| Ok(plan.user.as_effective(|| stack.call(Callback::UserInit))??))
+            let Some(plan) = plan else { return Ok(()) };
+            self.contained(|| Ok(plan.user.as_effective(|| stack.call(Callback::UserInit))??))?
         });
         match started {
             Err(PluginError::Plugin(failure)) if self.stack.get().is_some() && plan.is_some_and(|it| it.is_batch) => {
@@ -80,7 +86,7 @@ impl Plugins {
             return Ok(());
         }
         select_task(local, pid.cast_unsigned(), None);
-        self.watched(|| stack.call(Callback::TaskPostFork))?;
+        self.watched(|| self.contained(|| stack.call(Callback::TaskPostFork)))??;
         Ok(gate.write_all(&[0])?)
     }
 
@@ -91,7 +97,9 @@ impl Plugins {
             host().node.iter().flat_map(|it| &it.tasks).position(|it| it.pid == pid && it.wait_status.is_none());
         let Some(local) = local else { return Vec::new() };
         select_task(local, pid, Some(status.cast_unsigned()));
-        self.watched(|| stack.notify(Callback::TaskExit));
+        if let Err(e) = self.watched(|| self.contained(|| stack.notify(Callback::TaskExit))) {
+            tracing::warn!("spank: task_exit: {e}");
+        }
         take_messages()
     }
 
@@ -99,6 +107,10 @@ impl Plugins {
         if let Some(stack) = self.stack.take() {
             self.watched(|| stack.notify(Callback::Exit));
         }
+    }
+
+    fn contained<T>(&self, call: impl FnOnce() -> T) -> io::Result<T> {
+        crate::namespace::visit(&self.namespace.borrow(), call)
     }
 
     /// Notes the descriptors that `call` opens or closes, and returns to the step's directory after it.
