@@ -200,7 +200,13 @@ impl Home {
             }
             let path = folder.join(name);
             path.parent().map_or(Ok(()), make_folder)?;
-            changed |= replace_file(&path, text, 0o644, None)?;
+            let is_script = text.starts_with("#!");
+            let mode = if is_script { 0o755 } else { 0o644 };
+            changed |= replace_file(&path, text, mode, None)?;
+            // An older release has stored a prolog like any other file.
+            if is_script {
+                fs::set_permissions(&path, Permissions::from_mode(mode))?;
+            }
         }
         let kept: Vec<PathBuf> = files.iter().map(|(name, _)| folder.join(name)).collect();
         Ok(remove_others(&folder, &kept)? || changed)
@@ -225,6 +231,8 @@ pub fn replace_file(path: &Path, text: &str, mode: u32, owner: Option<u32>) -> i
         file.set_permissions(Permissions::from_mode(mode))?;
         fchown(&file, owner, None)?;
         file.sync_all()?;
+        // A script cannot be run while it is open for writing.
+        drop(file);
         fs::rename(&fresh, path)
     };
     write().map(|()| true).map_err(|why| {

@@ -27,3 +27,12 @@ expect_part "this host has no files of its own" "$ERR"
 
 # A file that is named counts, also if it is missing.
 refused /nowhere on login env SLURM_CONF=/nowhere sinfo
+
+# A prolog that is named without a path comes with the configuration, and so do its changes.
+cp -r "${SLURM_CONF%/*}" new
+echo Prolog=prolog.sh >>new/slurm.conf
+for version in first second; do
+  printf '%s\n' '#!/bin/sh' "echo $version >$WORK/ran" >new/prolog.sh
+  must muster config apply new/slurm.conf
+  await 15 $version sh -c 'srun -Q -w n1 true; cat ran'
+done

@@ -1,7 +1,7 @@
 //! Checks the extensions of a configuration before it is proposed. Apply refuses none of them.
 
 use muster_dialect::conf::extensions::{self, ExtensionFile};
-use muster_dialect::conf::{Config, late_settings};
+use muster_dialect::conf::{Config, file_name, late_settings};
 use muster_dialect::errno;
 use muster_model::cluster::Feature;
 use muster_proto::durable::ConfigFiles;
@@ -44,11 +44,7 @@ pub(super) async fn check(
             None if old.is_some() && *extension == extensions::PLUGSTACK => {
                 warnings += &format!("\nwarning: {name} is missing, so hosts that fetch their configuration lose it");
             }
-            None if old.is_some() && !may_drop => {
-                return Err(refused(format!(
-                    "{name} is in force, and these files lack it: it cannot be read, or this host's commands are older"
-                )));
-            }
+            None if old.is_some() && !may_drop => return Err(refused(lacking(name))),
             None if *extension == extensions::CLI_FILTER => {
                 warnings += &format!("\nwarning: {name} is missing: hosts with their own slurm.conf need it to submit");
             }
@@ -59,6 +55,13 @@ pub(super) async fn check(
             None => {}
         }
     }
+    for script in new.sent_scripts(files.root()) {
+        let name = file_name(&script);
+        let is_in = |version: &ConfigFiles| version.iter().any(|(path, _)| file_name(path) == name);
+        if !may_drop && !is_in(files) && in_force.as_ref().is_some_and(|it| is_in(&it.files)) {
+            return Err(refused(lacking(name)));
+        }
+    }
     if let Some(level) = level.filter(|_| in_force.is_some()) {
         warnings.extend(level_warnings(&new, level));
     }
@@ -67,6 +70,10 @@ pub(super) async fn check(
         warnings += &format!("\nwarning: {buffers} jobs have a burst buffer, which needs burst_buffer.lua");
     }
     Ok(warnings)
+}
+
+fn lacking(name: &str) -> String {
+    format!("{name} is in force, and these files lack it: it cannot be read, or this host's commands are older")
 }
 
 /// One for each setting that does not act yet at this feature level.

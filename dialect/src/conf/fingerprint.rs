@@ -3,17 +3,19 @@
 use std::collections::BTreeMap;
 
 use super::extensions::optional_files;
+use super::sent_scripts::is_script;
 use super::source::file_name;
 
 /// The name under which the root file and all includes are hashed.
 pub const MAIN_FILE: &str = "slurm.conf";
 
-/// One hash for slurm.conf with its includes, in the order in which they were read, and one for each sister file, by
-/// name. Comments, empty lines, the location of the files and the password that copies lack do not count.
+/// One hash for slurm.conf with its includes, in the order in which they were read, and one for each sister file and
+/// script, by name. Comments, empty lines, the location of the files and the password that copies lack do not count.
 pub fn fingerprints<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>) -> BTreeMap<String, u64> {
     let mut all = BTreeMap::new();
     for (path, text) in files {
-        let name = optional_files().find(|name| *name == file_name(path)).unwrap_or(MAIN_FILE);
+        let has_own_hash = optional_files().any(|name| name == file_name(path)) || (is_script(text) && !all.is_empty());
+        let name = if has_own_hash { file_name(path) } else { MAIN_FILE };
         let text = super::secrets::public_text(text);
         let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
         let lines = lines.filter(|line| super::relocate::included(line).is_none());

@@ -4,6 +4,7 @@ use super::config::Config;
 use super::diagnostics::{Findings, Place};
 use super::extensions::{Extension, ExtensionFile};
 use super::lexer::{self, Line, Pair};
+use super::sent_scripts::is_script;
 use super::source::{Source, Stored, directory_of};
 
 /// Files may include one another this deep.
@@ -12,6 +13,8 @@ const INCLUDE_DEPTH_MAX: usize = 8;
 const INCLUDES_MAX: usize = 256;
 /// Bytes of one file.
 const FILE_BYTES_MAX: usize = 8 << 20;
+/// Bytes of a script that is sent to the nodes. All files of a version must fit into one entry of the log.
+const SENT_SCRIPT_BYTES_MAX: usize = 128 << 10;
 
 impl Config {
     /// The lines of an extension in the language of slurm.conf, with its includes inserted.
@@ -104,6 +107,23 @@ impl<'a> Library<'a> {
             self.keep(path, text, Place::default(), &mut unreported);
         }
         library.files
+    }
+
+    /// Reads [`Config::sent_scripts`]. One that is missing is no fault: the nodes may have files of their own.
+    pub(super) fn read_scripts(&mut self, config: &Config, findings: &mut Findings) {
+        for path in config.sent_scripts(&self.directory) {
+            let at = Place { file: findings.open(&path), line: 0, column: 0 };
+            let why = match self.source.read_if_present(&path) {
+                Ok(None) => continue,
+                Ok(Some(text)) if is_script(&text) && text.len() <= SENT_SCRIPT_BYTES_MAX => {
+                    self.keep(&path, &text, at, findings);
+                    continue;
+                }
+                Ok(Some(_)) => format!("it must begin with #! and have at most {SENT_SCRIPT_BYTES_MAX} bytes"),
+                Err(why) => why,
+            };
+            findings.warn(at, format!("sending this program to the nodes is not supported: {why}"));
+        }
     }
 
     /// Every file that was read, once each, in the order of first reading.

@@ -89,6 +89,7 @@ const ALL: &[LateSetting] = &[
     key("MountSpoolDir", 12, |config| config.oci.iter().any(|it| !it.mount_spool_dir.is_empty())).at_once(),
     file(&extensions::NAMESPACE_YAML, 12),
     key("contain_spank", 12, |config| config.slurmd_parameters.contains_key("contain_spank")).at_once(),
+    key("the scripts of enable_configless", 12, |config| !config.sent_scripts("").is_empty()).at_once(),
     key("UsePAM", 12, |config| is_on(config, "UsePAM")).at_once(),
     key("VSizeFactor", 12, |config| is_on(config, "VSizeFactor")).at_once(),
     key("PropagatePrioProcess", 12, |config| is_on(config, "PropagatePrioProcess")).at_once(),

@@ -63,6 +63,7 @@ mod relocate;
 mod retention;
 mod secrets;
 mod select;
+mod sent_scripts;
 pub mod show;
 mod snapshot_schedule;
 mod source;
@@ -250,6 +251,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
         let used = extensions::ALL.iter().filter(|it| config.uses(it));
         config.extensions = used.filter_map(|it| library.read_extension(it, findings)).collect();
         config.extension_includes = library.read_extension_includes(&config.extensions);
+        library.read_scripts(&config, findings);
     }
     check::check(&mut config, &places, findings);
     parameters::check_ports(&config, places.of_setting("SlurmctldParameters"), findings);

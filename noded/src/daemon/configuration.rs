@@ -8,10 +8,11 @@ use std::sync::Arc;
 
 use anyhow::{Context, Result, anyhow, bail};
 use muster_channel::last_start;
+use muster_channel::outside::programs;
 use muster_channel::tls::Protection;
 use muster_channel::{AllAddresses, Names, listen_host};
 use muster_dialect::address;
-use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Severity};
+use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Scripts, Severity};
 use muster_model::agent::AgentOptions;
 use muster_noded::containment::ConfinementRules;
 use muster_noded::journal::{FileJournal, MemoryJournal};
@@ -134,7 +135,15 @@ impl Configuration {
         last_start::record(&self.spool.join(ADDRESS_FILE), &(&self.node.addr, self.node.port));
     }
 
-    fn of(config: Config, node: NodeConf, warnings: Vec<String>, path: &Path, flags: &Flags, program: PathBuf) -> Self {
+    fn of(
+        mut config: Config,
+        node: NodeConf,
+        warnings: Vec<String>,
+        path: &Path,
+        flags: &Flags,
+        program: PathBuf,
+    ) -> Self {
+        locate_scripts(&mut config.scripts, path);
         let fill = |pattern: &str| PathBuf::from(pattern.replace("%n", &node.name).replace("%h", &node.hostname));
         let spool = flags.spool.clone().unwrap_or_else(|| fill(&config.slurmd_spool_dir));
         let pid_file = flags.pid_file.clone().unwrap_or_else(|| fill(&config.slurmd_pid_file));
@@ -358,6 +367,19 @@ pub(super) fn slurm_conf(flags: &Flags) -> Result<PathBuf> {
     }
     let path = flags.config.clone().or_else(|| std::env::var_os("SLURM_CONF").map(PathBuf::from));
     Ok(std::path::absolute(path.unwrap_or_else(|| home.slurm_conf()))?)
+}
+
+/// Relative names of prologs and epilogs begin in the directory of slurm.conf. A name that matches nothing there stays,
+/// and so is searched in `PATH`.
+fn locate_scripts(scripts: &mut Scripts, slurm_conf: &Path) {
+    let of_jobs = scripts.prolog.iter_mut().chain(&mut scripts.epilog);
+    let all = of_jobs.chain(&mut scripts.task_prolog).chain(&mut scripts.task_epilog);
+    for name in all.filter(|name| !name.starts_with('/')) {
+        let beside = slurm_conf.with_file_name(&*name).to_string_lossy().into_owned();
+        if programs(&beside).iter().any(|program| program.exists()) {
+            *name = beside;
+        }
+    }
 }
 
 /// The files of this host. One that exists and cannot be read is an error, as it is for a controller.

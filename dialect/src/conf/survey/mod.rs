@@ -89,6 +89,9 @@ pub fn of_keys(parsed: &Parsed) -> Vec<Verdict> {
     for (path, text) in
         parsed.files.iter().filter(|(path, _)| super::extensions::of_path(path, &parsed.files[0].0).is_none())
     {
+        if super::sent_scripts::is_script(text) {
+            continue;
+        }
         for line in lexer::lex(text, 0, &keys::is_known, &mut Findings::default()) {
             let Line::Pairs(pairs) = line else { continue };
             verdicts.extend(pairs.iter().filter_map(|pair| of_pair(pair, &pairs, path, &parsed.diagnostics)));
