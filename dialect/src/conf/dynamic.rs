@@ -15,7 +15,7 @@ const NODE_KEYS_BYTES_MAX: usize = 4_096;
 /// Dynamic nodes that one line creates: one entry of the log writes a row for each.
 const NODES_OF_LINE_MAX: usize = 4_096;
 /// Apply refuses these keys for a dynamic node, so allowing one needs a feature level.
-const ONLY_IN_FILES: [&str; 3] = ["CpuBind", "CpuSpecList", "Parameters"];
+const ONLY_IN_FILES: [&str; 2] = ["CpuBind", "Parameters"];
 
 /// One line, by keys in the spelling of slurm.conf(5).
 pub type NodeKeys = BTreeMap<String, String>;
@@ -40,19 +40,19 @@ impl Config {
     }
 
     /// The nodes of a line, each with a line for it alone. `NodeName=DEFAULT` does not apply to them.
-    pub fn dynamic_nodes(
-        &self,
-        line: &NodeKeys,
-        has_facility_level: bool,
-    ) -> Result<Vec<(NodeConf, NodeKeys)>, String> {
+    /// `later_keys` are refused, because the cluster's feature level is too low for them.
+    pub fn dynamic_nodes(&self, line: &NodeKeys, later_keys: &[&str]) -> Result<Vec<(NodeConf, NodeKeys)>, String> {
         check_size(line.iter().map(|(key, value)| key.len() + value.len()).sum())?;
-        line.iter().try_for_each(|(key, value)| check_pair(key, value, has_facility_level))?;
+        line.iter().try_for_each(|(key, value)| check_pair(key, value, later_keys))?;
         check_names(line.get("NodeName").ok_or("NodeName is missing")?)?;
         let around = Surroundings { slurmd_port: self.slurmd_port, gres_types: &self.gres_types };
         let mut nodes = Nodes::default();
         without_errors(|findings| {
             nodes.read(&Vec::from_iter(line.iter().map(Pair::outside_files)), &around, findings)
         })?;
+        if let Some(node) = nodes.list.first() {
+            node.listed_spec_cores().map_err(|why| format!("CpuSpecList: {why}"))?;
+        }
         Ok(nodes.list.into_iter().map(|node| with_own_line(node, line)).collect())
     }
 }
@@ -74,14 +74,14 @@ fn check_size(bytes: usize) -> Result<(), String> {
     Ok(())
 }
 
-fn check_pair(key: &str, value: &str, has_facility_level: bool) -> Result<(), String> {
+fn check_pair(key: &str, value: &str, later_keys: &[&str]) -> Result<(), String> {
     match keys::NODE.iter().find(|known| known.name == key) {
         None => Err(format!("{} is not a key of a node", key.escape_debug())),
         Some(_) if value.contains(char::is_control) => Err(format!("{key} has a control character")),
         Some(known)
             if !matches!(known.support, Support::Acted)
                 || ONLY_IN_FILES.contains(&key)
-                || (key == "Topology" && !has_facility_level)
+                || later_keys.contains(&key)
                 || (key == "State" && value.eq_ignore_ascii_case("EXTERNAL")) =>
         {
             Err(format!("{key}={value} is not supported by this version"))

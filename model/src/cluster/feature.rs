@@ -154,6 +154,7 @@ features! {
     TasksShareLast = 12, "With `--overcommit` or `--ntasks-per-core`, a step fills all its nodes before tasks share a CPU or core.";
     ExtensionIncludes = 12, "`helpers.conf` and `job_container.conf` may have `Include`.";
     NamespaceYaml = 12, "`namespace.yaml` acts.";
+    DynamicSpecCores = 12, "A dynamic node may have `CpuSpecList`.";
 }
 
 impl Feature {

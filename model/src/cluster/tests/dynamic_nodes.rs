@@ -207,3 +207,15 @@ proptest! {
         prop_assert!(reloaded.nodes == scene.cluster.nodes);
     }
 }
+
+#[test]
+fn a_dynamic_node_keeps_its_listed_cores_from_their_level_on() {
+    let mut scene = Scene::up_with(&conf(""));
+    scene.lead(Body::RaiseFeatureLevel(muster_proto::durable::RaiseFeatureLevel { level: 11 }));
+    let line = |list| format!("NodeName=n3 {HARDWARE} State=FUTURE CpuSpecList={list}");
+    assert_eq!(create(&mut scene, &line("0")), Err(errno::ESLURM_INVALID_NODE_NAME));
+    scene.raise_level();
+    assert_eq!(create(&mut scene, &line("99")), Err(errno::ESLURM_INVALID_NODE_NAME));
+    assert!(create(&mut scene, &line("0")).is_ok());
+    assert_eq!(scene.reloaded().nodes.get(2).unwrap().line, scene.cluster.nodes.get(2).unwrap().line);
+}

@@ -130,7 +130,10 @@ impl Cluster {
 
     fn nodes_of_line(&self, line: &NodeKeys) -> Result<Vec<(NodeConf, NodeKeys)>, Refusal> {
         let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
-        let nodes = config.conf.dynamic_nodes(line, self.has(Feature::Topologies));
+        let gated = [("Topology", Feature::Topologies), ("CpuSpecList", Feature::DynamicSpecCores)];
+        let later_keys: Vec<&str> =
+            gated.iter().filter(|(_, needed)| !self.has(*needed)).map(|(key, _)| *key).collect();
+        let nodes = config.conf.dynamic_nodes(line, &later_keys);
         let nodes = nodes.map_err(|why| Refusal::new(errno::ESLURM_INVALID_NODE_NAME, why))?;
         line.get("Topology").map_or(Ok(()), |places| check_places(config, places)).map(|()| nodes)
     }
