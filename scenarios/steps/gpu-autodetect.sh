@@ -3,7 +3,7 @@
 # gres.conf(5) AutoDetect, Flags; gres.html: MIG Management. gpu-library.c stands in for both libraries.
 . "$(dirname "$0")/../lib/scenario.sh"
 need cc
-start_site plain 'PartitionName=all Nodes=ALL' \
+start_site plain MaxNodeCount=9 'PartitionName=all Nodes=ALL' \
   'NodeName=g1 NodeAddr=127.0.0.1 Port=7009 CPUs=4 RealMemory=8000 Gres=gpu:a100:3,gpu:a100_3g.20gb:2'
 
 cc -shared -fPIC -o libnvidia-ml.so.1 "$SCENARIOS/steps/gpu-library.c" || exit 1
@@ -32,3 +32,12 @@ must scontrol reconfigure
 await 10 "*needs a restart for gres.conf*" muster config drift
 LD_LIBRARY_PATH=$WORK restart_node g1
 await 15 "0,2 cuda=GPU-?,GPU-? rocr=" sees -w g1 --gres=gpu:a100:2
+
+# A dynamic node gets the GPUs that it detects, also without AutoDetect. slurmd(8) --conf
+write_for_node gres.conf 'NodeName=d2 AutoDetect=off'
+for node in d1 d2; do
+  LD_LIBRARY_PATH=$WORK start $node "$BIN/muster-noded" -D -Z -N $node --conf "Port=701${node#d} CPUs=4 RealMemory=8000"
+  await 20 IDLE+DYNAMIC_NORM shown node $node State
+done
+expect_part cuda=0 "$(sees -w d1 --gres=gpu:1)" "a detected GPU"
+expect "(null)" "$(shown node d2 Gres)" "AutoDetect=off"

@@ -13,7 +13,7 @@ use crate::hostlist;
 use crate::tres::is_part_of_gpu;
 
 /// One line of gres.conf.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GresConf {
     /// The nodes it holds for; empty for all.
     pub nodes: Vec<String>,

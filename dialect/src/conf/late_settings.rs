@@ -90,6 +90,10 @@ const ALL: &[LateSetting] = &[
     file(&extensions::NAMESPACE_YAML, 12),
     key("contain_spank", 12, |config| config.slurmd_parameters.contains_key("contain_spank")).at_once(),
     key("the scripts of enable_configless", 12, |config| !config.sent_scripts("").is_empty()).at_once(),
+    key("the detection of GPUs by dynamic nodes", 12, |config| {
+        config.room_for_nodes() != 0 && config.gres_types.iter().any(|name| name == crate::tres::GPU)
+    })
+    .at_once(),
     key("UsePAM", 12, |config| is_on(config, "UsePAM")).at_once(),
     key("VSizeFactor", 12, |config| is_on(config, "VSizeFactor")).at_once(),
     key("PropagatePrioProcess", 12, |config| is_on(config, "PropagatePrioProcess")).at_once(),

@@ -284,7 +284,7 @@ impl Configuration {
         Ok(Settings {
             cluster: config.cluster_name.clone(),
             node_name: self.node.name.clone(),
-            dynamic_keys: dynamic::line(flags),
+            dynamic_keys: dynamic::line_with_gpus(self, flags),
             labels: flags.labels.clone(),
             controllers: self.controllers(flags),
             names: Names::of(Self::named_controllers(config)),

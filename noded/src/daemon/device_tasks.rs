@@ -20,14 +20,15 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 static SEARCHES: Lane = Lane::new("gres.conf", 1).hangs_after(Duration::from_secs(30));
 
-/// Starts the tasks, unless gres.conf has no line for this node.
+/// Starts the tasks, if this node has a device or a line in gres.conf.
 pub(super) async fn start(
     configuration: &Configuration,
     search: DeviceSearch,
     follower: &Arc<Follower>,
     supervisors: &Supervisors,
 ) {
-    if lines_of(&configuration.config, &configuration.node.name).is_empty() {
+    let has_devices = configuration.hardware.borrow().gres.iter().any(|found| !found.devices.is_empty());
+    if !has_devices && lines_of(&configuration.config, &configuration.node.name).is_empty() {
         return;
     }
     tokio::spawn(search_loop(search, follower.clone()));

@@ -1,10 +1,13 @@
 //! `-Z`: the line of a node that is in no file.
 
+use std::collections::BTreeMap;
+
 use anyhow::{Result, anyhow};
 use muster_dialect::conf::{Config, NodeConf, NodeKeys};
-use muster_noded::host;
+use muster_dialect::tres::GPU;
+use muster_noded::{devices, host};
 
-use super::configuration::short_host_name;
+use super::configuration::{Configuration, short_host_name};
 use super::flags::Flags;
 use super::sockets;
 
@@ -12,8 +15,32 @@ use super::sockets;
 const PROCESSOR_KEYS: [&str; 7] =
     ["CPUs", "Procs", "Boards", "Sockets", "SocketsPerBoard", "CoresPerSocket", "ThreadsPerCore"];
 
+/// The line with which the node registers. Its `Gres` gains the detected GPUs, if nothing else names any.
+pub(super) fn line_with_gpus(configuration: &Configuration, flags: &Flags) -> NodeKeys {
+    let mut line = line(flags);
+    if !devices::takes_detected_gpus(&configuration.config, &configuration.node) {
+        return line;
+    }
+    let hardware = configuration.hardware.borrow();
+    let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
+    for gpu in hardware.gres.iter().filter(|found| found.name == GPU).flat_map(|found| &found.devices) {
+        *counts.entry(gpu.r#type.as_str()).or_default() += 1;
+    }
+    let mut gres = Vec::from_iter(line.remove("Gres"));
+    // The cluster would refuse the whole node for a type that a line cannot hold.
+    if counts.keys().any(|kind| kind.is_empty() || kind.contains([',', ':', '('])) {
+        gres.push(format!("{GPU}:{}", counts.values().sum::<u32>()));
+    } else {
+        gres.extend(counts.iter().map(|(kind, count)| format!("{GPU}:{kind}:{count}")));
+    }
+    if !gres.is_empty() {
+        line.insert("Gres".to_owned(), gres.join(","));
+    }
+    line
+}
+
 /// `--conf`, with `-Z` completed by what this host has.
-pub(super) fn line(flags: &Flags) -> NodeKeys {
+fn line(flags: &Flags) -> NodeKeys {
     if !flags.dynamic {
         return flags.node_keys.clone();
     }

@@ -33,7 +33,7 @@ pub use inventory::lines_of;
 pub use library_server::serve_gpu_libraries;
 pub use node_gpus::NodeGpus;
 pub use report::lines;
-pub use search::DeviceSearch;
+pub use search::{DeviceSearch, takes_detected_gpus};
 
 pub(crate) use gpu_loads::gpu_loads;
 pub(crate) use gpu_meters::gpu_samples;

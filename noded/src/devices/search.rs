@@ -57,7 +57,10 @@ impl DeviceSearch {
     /// Blocks: it asks the driver.
     #[must_use]
     pub fn start(config: &Config, node: &NodeConf, spool: Option<&Path>) -> Self {
-        let lines: Vec<GresConf> = lines_of(config, &node.name).into_iter().cloned().collect();
+        let mut lines: Vec<GresConf> = lines_of(config, &node.name).into_iter().cloned().collect();
+        if takes_detected_gpus(config, node) && lines.iter().all(|line| line.auto_detect.is_none()) {
+            lines.push(GresConf { auto_detect: Some("full".to_owned()), ..GresConf::default() });
+        }
         let files = lines.iter().flat_map(|line| line.files.iter().chain(&line.multiple_files));
         let mut search = Self {
             missing_files: files.filter(|file| !Path::new(file).exists()).cloned().collect(),
@@ -149,7 +152,12 @@ impl DeviceSearch {
         if let Some(why) = &failure
             && failure != self.failure
         {
-            error!("AutoDetect={kind} finds no GPU: {why}");
+            let message = format!("AutoDetect={kind} finds no GPU: {why}");
+            if self.expects_gpus {
+                error!("{message}");
+            } else {
+                info!("{message}");
+            }
         }
         self.detected = Some(gpus);
         self.failure = failure;
@@ -180,6 +188,15 @@ impl DeviceSearch {
         let (boot, gpus): (String, _) = last_start::read(&self.spool.as_ref()?.join(RECORD))?;
         if boot == boot_id() { Some(gpus) } else { None }
     }
+}
+
+/// Whether this is a dynamic node whose GPUs neither `--conf` nor gres.conf names, in a cluster that counts GPUs.
+#[must_use]
+pub fn takes_detected_gpus(config: &Config, node: &NodeConf) -> bool {
+    config.node(&node.name).is_none()
+        && config.gres_types.iter().any(|name| name == GPU)
+        && node.gres.iter().all(|gres| gres.name != GPU)
+        && lines_of(config, &node.name).iter().all(|line| line.name.as_deref() != Some(GPU))
 }
 
 fn has_moved_gpu(recorded: &[Detected], found: &[Detected]) -> bool {
