@@ -84,6 +84,7 @@ impl Flags {
                 Short('c') => flags.clean_start = !super::restart::is_restarted(),
                 Short('D') | Long("systemd") => flags.foreground = true,
                 Short('f') => flags.config = Some(parser.value()?.into()),
+                Short('F') => return Err("-F is not supported: name the FUTURE node with -N, or use -Z".into()),
                 Short('G') => flags.print_devices = true,
                 Short('L') => flags.log = Some(parser.value()?.into()),
                 Short('N') => flags.node_name = Some(parser.value()?.string()?),
