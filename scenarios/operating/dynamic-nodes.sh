@@ -30,6 +30,7 @@ expect "d[1-2] d[1-3],n[1-4] d[1-3],n[1-4]" "$(members spot) $(members every) $(
 # Nodes and job outlast a new version and a new leader.
 submit alice -p spot -N2 -D "$PWD" -o out --wrap 'until [ -e go ]; do sleep 0.2; done; srun printenv SLURMD_NODENAME'
 await_state "$JOB" RUNNING
+await 15 "*$JOB*batch*" scontrol listpids "$JOB" d1
 is_refused "Requested nodes are busy" scontrol delete 'nodename=d[1-2]'
 echo MinJobAge=400 >>"$SLURM_CONF"
 must scontrol reconfigure

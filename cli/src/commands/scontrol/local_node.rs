@@ -1,11 +1,10 @@
 //! Questions to the node daemon of this host: `scontrol pidinfo PID` and `scontrol show slurmd`.
 
-use muster_dialect::conf::NodeConf;
 use muster_dialect::conf::logging::level_number;
 use muster_dialect::{SLURM_VERSION, address, date};
 use muster_fields::records::Job;
 use muster_proto::durable::JobTarget;
-use muster_proto::wire::{DaemonStatus, ListJobs, ListPids};
+use muster_proto::wire::{DaemonStatus, ListJobs, ListPids, NodeInfo};
 
 use super::Control;
 use crate::connect::{Reach, Site, block_on};
@@ -15,26 +14,56 @@ const YEAR_MS: u64 = 365 * 86_400_000;
 
 pub(super) struct LocalNode {
     pub(super) reach: Reach,
-    pub(super) node: NodeConf,
+    pub(super) node: NodeAddress,
     site: Site,
+}
+
+pub(super) struct NodeAddress {
+    pub(super) name: String,
+    hostname: String,
+    /// `host:port` of its daemon.
+    address: String,
 }
 
 impl LocalNode {
     /// The node of this name, that of the calling task, or the first of this host. Errors are printed.
     pub(super) fn find(control: &Control, name: Option<&String>) -> Result<Self, u8> {
         let site = control.site()?;
-        let node = match name.cloned().or_else(|| std::env::var("SLURMD_NODENAME").ok()) {
-            Some(name) => site.config.node(&name),
-            None => site.config.nodes.iter().find(|node| super::is_this_host(&node.hostname)),
+        let reach = control.reach()?;
+        let name = name.cloned().or_else(|| std::env::var("SLURMD_NODENAME").ok());
+        let is_meant = |node: &NodeAddress| match &name {
+            Some(name) => node.name == *name,
+            None => super::is_this_host(&node.hostname),
         };
-        let node =
-            node.cloned().ok_or_else(|| control.fail("this host is no node of the cluster: set SLURMD_NODENAME"))?;
-        Ok(Self { reach: control.reach()?, node, site })
+        let mut node = nodes_of_files(&site).find(is_meant);
+        if node.is_none() && site.config.room_for_nodes() != 0 {
+            node = nodes_of_cluster(&reach).map_err(|why| control.fail(&why))?.into_iter().find(is_meant);
+        }
+        let node = node.ok_or_else(|| control.fail("this host is no node of the cluster: set SLURMD_NODENAME"))?;
+        Ok(Self { reach, node, site })
     }
 
     pub(super) fn address(&self) -> String {
-        address::join(&self.node.addr, self.node.port)
+        self.node.address.clone()
     }
+}
+
+fn nodes_of_files(site: &Site) -> impl Iterator<Item = NodeAddress> {
+    site.config.nodes.iter().map(|node| NodeAddress {
+        name: node.name.clone(),
+        hostname: node.hostname.clone(),
+        address: address::join(&node.addr, node.port),
+    })
+}
+
+/// Only the controllers know the dynamic nodes.
+fn nodes_of_cluster(reach: &Reach) -> Result<Vec<NodeAddress>, String> {
+    let list = block_on(reach.client.nodes()).map_err(|refusal| refusal.text)?;
+    let convert = |node: NodeInfo| {
+        let address = address::join(&node.address, node.port);
+        Some(NodeAddress { name: node.row?.name, hostname: node.host_name, address })
+    };
+    Ok(list.nodes.into_iter().filter_map(convert).collect())
 }
 
 /// The job of a process, and when it ends.
