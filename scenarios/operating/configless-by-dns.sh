@@ -36,3 +36,9 @@ for version in first second; do
   must muster config apply new/slurm.conf
   await 15 $version sh -c 'srun -Q -w n1 true; cat ran'
 done
+
+# A server that only DNS names cannot turn authentication off. The daemons keep munge until they restart.
+echo AuthType=auth/none >>new/slurm.conf
+must muster config apply --force new/slurm.conf
+refused "cannot choose auth/none" on login sinfo
+refused "cannot choose auth/none" on n2 timeout 30 muster-noded -D

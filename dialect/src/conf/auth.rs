@@ -4,6 +4,16 @@ use super::Config;
 
 pub(super) const AUTH_SLURM: &str = "auth/slurm";
 
+/// Checks the files of a controller that only DNS has named. Nothing on the host says that its site wants `auth/none`.
+pub fn check_found_by_dns(files: &[(String, String)]) -> Result<(), String> {
+    let root = files.first().map_or("", |(path, _)| path);
+    let parsed = super::parse_globals(&super::Stored(files), root);
+    if parsed.readable().is_some_and(|config| config.auth_type == "auth/none") {
+        return Err("a controller that DNS names cannot choose auth/none: name it in SLURM_CONF_SERVER".to_owned());
+    }
+    Ok(())
+}
+
 impl Config {
     /// The addresses of all controllers and nodes. `auth/none` is allowed only if all of them are loopback addresses.
     pub fn daemon_addresses(&self) -> Vec<&str> {

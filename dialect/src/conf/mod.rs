@@ -83,6 +83,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 
+pub use auth::check_found_by_dns;
 pub use burst_buffer::BufferConf;
 pub use cgroup::CgroupConf;
 pub use choices::{

@@ -47,6 +47,7 @@ pub(super) struct Flags {
     pub(super) change_directory: bool,
     pub(super) config: Option<PathBuf>,
     pub(super) conf_server: Option<String>,
+    pub(super) is_server_from_dns: bool,
     pub(super) token_file: Option<PathBuf>,
     pub(super) log: Option<PathBuf>,
     pub(super) node_name: Option<String>,

@@ -10,7 +10,7 @@ use muster_channel::joining::{
 use muster_channel::outside::Lane;
 use muster_channel::tls::{Role, Tls};
 use muster_channel::{Home, KeyFiles, Platform};
-use muster_dialect::conf::relocate;
+use muster_dialect::conf::{check_found_by_dns, relocate};
 use muster_proto::durable::ConfigFiles;
 use tokio::sync::watch;
 use tracing::{info, warn};
@@ -36,7 +36,7 @@ pub(super) fn with_servers_of_dns(flags: &Flags) -> Flags {
     if has_option || has_variable {
         return flags.clone();
     }
-    Flags { conf_server: conf_servers_in_dns(&Home::of_host()), ..flags.clone() }
+    Flags { conf_server: conf_servers_in_dns(&Home::of_host()), is_server_from_dns: true, ..flags.clone() }
 }
 
 /// Fetches the files if `--token-file`, `--conf-server` or `SLURM_CONF_SERVER` says so, and then returns true. If no
@@ -60,7 +60,12 @@ pub(super) fn fetch(flags: &Flags) -> Result<bool> {
         None => runtime.block_on(applicant.renew(&servers.unwrap_or_default(), true)),
     };
     match fetched {
-        Ok(enrollment) => store(&applicant.home, &enrollment)?,
+        Ok(enrollment) => {
+            if flags.is_server_from_dns {
+                check_found_by_dns(&relocate(enrollment.files(), &enrollment.cluster)).map_err(anyhow::Error::msg)?;
+            }
+            store(&applicant.home, &enrollment)?;
+        }
         Err(why @ (JoinError::Unreachable(_) | JoinError::NoLeader)) if applicant.home.conf_copy().exists() => {
             eprintln!("muster-noded: {why}; the files of the last start are used");
         }
