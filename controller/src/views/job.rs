@@ -25,6 +25,7 @@ pub(crate) fn record(member: &ReplicaContext, job: &Job, cluster_name: &str) -> 
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
     let (attempt, tres) = (job.shown_attempt(), shown_tres(context, job));
     let (request, (whole_nodes, user_nodes)) = (job.request(), exclusive(context, job));
+    let last_partition = context.inventory.partitions.get(&job.row.last_partition);
     JobInfo {
         row: Some(JobRow { spec: Some(Box::new(spec(context, job))), ..row(context, job) }),
         tres: tres.list(&context.inventory.tracked_tres).to_string(),
@@ -37,7 +38,7 @@ pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
         user_nodes,
         whole_leaves: has_whole_leaves(context, job),
         names_memory: request.mem_per_node_mib.is_some() || request.mem_per_cpu_mib.is_some(),
-        select_type: attempt.map_or_else(String::new, |_| select_type(context.inventory.select)),
+        select_type: attempt.map_or_else(String::new, |_| select_type(context.inventory.select_in(last_partition))),
         dependency: dependency::text(job),
         cron_schedule: context.cron_schedule(job),
         mail_domain: context.mail_domain.clone(),

@@ -1,5 +1,6 @@
 //! Checks that need the whole configuration.
 
+use super::Consumable;
 use super::choices::{AccountingStorage, PriorityType, SelectType};
 use super::config::Config;
 use super::diagnostics::{Findings, Place};
@@ -133,6 +134,14 @@ fn check_partitions(config: &mut Config, places: &Places, findings: &mut Finding
         }
         if linear && partition.select_type_parameters.take().is_some() {
             findings.warn(at, "SelectTypeParameters of a partition is ignored under select/linear");
+        }
+        if let Some(words) = &partition.select_type_parameters {
+            if config.select_parameters.consumable == Consumable::Cpu {
+                findings.warn(at, "SelectTypeParameters of a partition is ignored under CR_CPU");
+            } else if words.len() > usize::from(partition.consumes().is_some()) {
+                findings
+                    .warn(at, "SelectTypeParameters of a partition: all but one CR_Core or CR_Socket word is ignored");
+            }
         }
     }
     for (index, partition) in config.partitions.iter_mut().enumerate() {

@@ -1,5 +1,6 @@
 //! `PartitionName=` lines.
 
+use super::Consumable;
 use super::choices::MemoryPer;
 use super::diagnostics::{Findings, OVERRIDDEN, Place};
 use super::fields::Fields;
@@ -150,6 +151,19 @@ pub(super) struct Partitions {
     /// The position of each partition in the files, for later checks.
     pub(super) places: Vec<Place>,
     defaults: Fields,
+}
+
+impl PartitionConf {
+    /// What its `SelectTypeParameters` allocates, and whether that includes memory. `None`: it names no core or socket.
+    pub fn consumes(&self) -> Option<(Consumable, bool)> {
+        self.select_type_parameters.iter().flatten().find_map(|word| match word.to_ascii_uppercase().as_str() {
+            "CR_CORE" => Some((Consumable::Core, false)),
+            "CR_CORE_MEMORY" => Some((Consumable::Core, true)),
+            "CR_SOCKET" => Some((Consumable::Socket, false)),
+            "CR_SOCKET_MEMORY" => Some((Consumable::Socket, true)),
+            _ => None,
+        })
+    }
 }
 
 impl Partitions {

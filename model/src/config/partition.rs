@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::config::preempt::PreemptWords;
 use muster_dialect::binding::DefaultBind;
-use muster_dialect::conf::{Allow, OverSubscribe, PartitionConf, PartitionState as ConfState};
+use muster_dialect::conf::{Allow, Consumable, OverSubscribe, PartitionConf, PartitionState as ConfState};
 use muster_dialect::state::PartitionState;
 use muster_dialect::time::TimeLimit;
 use muster_dialect::tres::TresWeights;
@@ -32,6 +32,8 @@ pub struct Partition {
     pub max_nodes: Option<u32>,
     /// `MaxCPUsPerNode`
     pub max_cpus_per_node: Option<u32>,
+    /// `SelectTypeParameters`: what its jobs get, and whether memory is allocated. `None`: as in the cluster.
+    pub consumes: Option<(Consumable, bool)>,
     /// `AllocNodes`: the list of the hosts from which jobs may come; `None`: all.
     pub alloc_nodes: Option<String>,
     /// `Alternate`: takes new jobs while this one takes none; empty: none.
@@ -119,6 +121,7 @@ impl Partition {
             min_nodes: conf.min_nodes,
             max_nodes: conf.max_nodes,
             max_cpus_per_node: conf.max_cpus_per_node,
+            consumes: conf.consumes(),
             alloc_nodes: conf.alloc_nodes.clone(),
             alternate: conf.alternate.clone().unwrap_or_default(),
             root_only: conf.root_only,
@@ -183,6 +186,7 @@ impl Partition {
             min_nodes: 1,
             max_nodes: None,
             max_cpus_per_node: None,
+            consumes: None,
             alloc_nodes: None,
             alternate: String::new(),
             root_only: false,

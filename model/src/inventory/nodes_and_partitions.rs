@@ -73,6 +73,15 @@ impl Select {
             packs_serial_at_end: config.conf.has_word(&PACK_SERIAL_AT_END),
         }
     }
+
+    /// A partition's own `SelectTypeParameters` counts only in a cluster that allocates cores or sockets.
+    fn in_partition(self, rules: &Partition) -> Self {
+        match (self.unit, rules.consumes) {
+            (Unit::Cpu | Unit::Node, _) | (_, None | Some((Consumable::Cpu, _))) => self,
+            (_, Some((Consumable::Core, memory))) => Self { unit: Unit::Core, memory, ..self },
+            (_, Some((Consumable::Socket, memory))) => Self { unit: Unit::Socket, memory, ..self },
+        }
+    }
 }
 
 /// `DefMemPerNode` and `DefMemPerCPU`, or `MaxMemPerNode` and `MaxMemPerCPU`, in MiB; 0: not set.
@@ -113,6 +122,8 @@ pub struct InventoryNode {
 pub struct InventoryPartition {
     /// Its rules.
     pub rules: Partition,
+    /// The cluster's selection rules, with the partition's own `SelectTypeParameters`.
+    pub select: Select,
     /// Positions of its nodes in [`Inventory::nodes`], by weight, then index.
     pub positions: Vec<u32>,
     /// `None`: all its nodes are equally close.
@@ -161,6 +172,8 @@ impl Clone for ResolvedLists {
 pub struct Inventory {
     /// Selection rules.
     pub select: Select,
+    /// Whether the cluster or any partition allocates memory.
+    pub counts_memory: bool,
     /// For partitions that set none.
     pub default_memory: MemorySetting,
     /// For partitions that set none.
@@ -226,6 +239,7 @@ impl Inventory {
         let settings = &config.settings;
         let mut inventory = Self {
             select: Select::of(config),
+            counts_memory: config.conf.select_parameters.memory,
             default_memory: MemorySetting::new(settings.def_mem_per_node_mib, settings.def_mem_per_cpu_mib),
             max_memory: MemorySetting::new(settings.max_mem_per_node_mib, settings.max_mem_per_cpu_mib),
             gpu_defaults: GpuDefaults::of_cluster(&config.conf),
@@ -267,6 +281,7 @@ impl Inventory {
             priority.job_factor_max = priority.job_factor_max.max(rules.priority_job_factor);
         }
         let partition = self.partition(rules);
+        self.counts_memory |= partition.select.memory;
         self.partitions.insert(partition.rules.name.clone(), partition);
     }
 
@@ -295,6 +310,7 @@ impl Inventory {
         let topology =
             self.layout.named_or_default(&rules.topology).and_then(|it| self.topologies.get(&it.name)).cloned();
         InventoryPartition {
+            select: self.select.in_partition(&rules),
             is_divided: topology.as_ref().is_some_and(|it| it.restricts(&positions)),
             topology,
             positions,
@@ -322,6 +338,11 @@ impl Inventory {
     /// For jobs that request no memory.
     pub fn default_memory_in(&self, partition: Option<&InventoryPartition>) -> MemorySetting {
         partition.map_or(self.default_memory, |partition| partition.default_memory)
+    }
+
+    /// The selection rules of a partition, or without one those of the cluster.
+    pub fn select_in(&self, partition: Option<&InventoryPartition>) -> Select {
+        partition.map_or(self.select, |partition| partition.select)
     }
 
     /// The position of a node with this index.

@@ -271,7 +271,7 @@ pub(crate) fn allocate(
         node,
         cores: cores.to_bytes().into(),
         cpus,
-        mem_mib,
+        mem_mib: if request.is_without_memory { 0 } else { mem_mib },
         gres,
         tasks,
         idle_cpus: cpus - task_cpus,

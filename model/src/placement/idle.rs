@@ -24,7 +24,7 @@ pub(crate) fn type_capacities(request: &ResourceRequest, inventory: &Inventory) 
             && request.uncounted_gres.iter().all(|wanted| gres::offers_uncounted(total, wanted))
             && total.tmp_disk_mib >= request.tmp_disk_mib;
         let offer =
-            FreeNode { select: inventory.select, total, free: &total.free(), cpus_left: request.cpus_per_node_max };
+            FreeNode { select: request.select, total, free: &total.free(), cpus_left: request.cpus_per_node_max };
         if serves { capacity::capacity(request, offer) } else { None }
     };
     inventory.node_types.iter().map(fit_of).collect()

@@ -10,7 +10,7 @@ use muster_dialect::tres::GresRequest;
 use muster_proto::durable::{GresBinding, Request};
 
 use crate::config::Partition;
-use crate::inventory::{Inventory, InventoryPartition, NodeType, Topology};
+use crate::inventory::{Inventory, InventoryPartition, NodeType, Select, Topology};
 use crate::placement::capacity::Portion;
 use crate::placement::constraint::Constraint;
 use crate::placement::feature_sets::{self, FeatureSets};
@@ -74,6 +74,10 @@ pub(crate) struct ResourceRequest {
     pub(crate) cores_per_socket: u32,
     pub(crate) threads_per_core: u32,
     pub(crate) tmp_disk_mib: u64,
+    /// The selection rules of its partition.
+    pub(crate) select: Select,
+    /// Its partition allocates no memory, but others do. So its allocation has none, and takes none from their jobs.
+    pub(crate) is_without_memory: bool,
     pub(crate) memory: Memory,
     pub(crate) mem_per_gres_mib: u64,
     pub(crate) constraint: Constraint,
@@ -210,7 +214,9 @@ impl ResourceRequest {
             cores_per_socket: request.cores_per_socket,
             threads_per_core: request.threads_per_core,
             tmp_disk_mib: request.tmp_disk_mib,
-            memory: memory(request, partition.default_memory, inventory),
+            select: partition.select,
+            is_without_memory: inventory.counts_memory && !partition.select.memory,
+            memory: memory(request, Some(partition), inventory),
             mem_per_gres_mib: request.mem_per_gres_mib,
             preferred_sets: preferred_sets().unwrap_or_default(),
             may_change_features: false,

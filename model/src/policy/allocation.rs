@@ -133,7 +133,7 @@ fn check_free(share: &NodeAllocation, free: &NodeFree, inventory: &Inventory) ->
     if BitSet::from_bytes(&share.cores).is_empty() {
         return Err(Conflict::Cores);
     }
-    free.fits(share, inventory.select.memory).map_err(|misfit| match misfit {
+    free.fits(share, inventory.counts_memory).map_err(|misfit| match misfit {
         Misfit::Cores => Conflict::Cores,
         Misfit::Memory => Conflict::Memory,
         Misfit::Gres => Conflict::Gres,

@@ -63,7 +63,7 @@ impl Demand {
         let mut least = Self::least_with_granted_cpus(class, partition, inventory);
         let request = in_partition(&class.request, partition, inventory);
         if let Some(cpus) = Self::cpus_of_whole_node(class, partition, inventory)
-            && let Memory::PerCpu(mib) = memory(&request, partition.default_memory, inventory)
+            && let Memory::PerCpu(mib) = memory(&request, Some(partition), inventory)
         {
             let on_node_mib = mib.saturating_mul(cpus).min(partition.least_node.1);
             least.on_node.mem_mib = least.on_node.mem_mib.max(on_node_mib);

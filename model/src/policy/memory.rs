@@ -5,7 +5,7 @@
 
 use muster_proto::durable::{Request, Sharing};
 
-use crate::inventory::{Inventory, InventoryPartition, MemorySetting};
+use crate::inventory::{Inventory, InventoryPartition};
 
 /// Requested memory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -18,8 +18,8 @@ pub enum Memory {
     All,
 }
 
-/// The memory that the job requests, else `default`. Without a default: the whole node's, if memory is allocated at all.
-pub fn memory(request: &Request, default: MemorySetting, inventory: &Inventory) -> Memory {
+/// The memory that the job requests, else the default. Without a default: the whole node's, if memory is allocated at all.
+pub fn memory(request: &Request, partition: Option<&InventoryPartition>, inventory: &Inventory) -> Memory {
     match (request.mem_per_node_mib, request.mem_per_cpu_mib) {
         (Some(0), _) | (None, Some(0)) => return Memory::All,
         (Some(mib), _) => return Memory::PerNode(mib),
@@ -27,12 +27,13 @@ pub fn memory(request: &Request, default: MemorySetting, inventory: &Inventory) 
         (None, None) if request.mem_per_gres_mib != 0 => return Memory::PerNode(0),
         (None, None) => {}
     }
+    let default = inventory.default_memory_in(partition);
     match (default.per_node_mib, default.per_cpu_mib) {
         (0, 0) => {}
         (0, mib) => return Memory::PerCpu(mib),
         (mib, _) => return Memory::PerNode(mib),
     }
-    if inventory.select.memory { Memory::All } else { Memory::PerNode(0) }
+    if inventory.select_in(partition).memory { Memory::All } else { Memory::PerNode(0) }
 }
 
 /// Adds CPUs to the request until each has at most the smallest `MaxMemPerCPU` of `partitions`.
@@ -43,7 +44,7 @@ pub fn spread_memory(inventory: &Inventory, partitions: &[&str], request: &mut R
     let limited = named.filter(|partition| partition.max_memory.per_cpu_mib != 0);
     let Some(partition) = limited.min_by_key(|partition| partition.max_memory.per_cpu_mib) else { return };
     let max = partition.max_memory.per_cpu_mib;
-    match memory(request, partition.default_memory, inventory) {
+    match memory(request, Some(partition), inventory) {
         Memory::PerCpu(mib) if mib > max => {
             let times = mib.div_ceil(max);
             request.cpus_per_task = request.cpus_per_task.max(1).saturating_mul(narrow(times));
@@ -75,7 +76,7 @@ pub(crate) fn exceeds_node_limit(request: &Request, partition: &InventoryPartiti
     let (node_cpus, node_mib) = partition.least_node;
     let whole = request.sharing() == Sharing::Exclusive || partition.rules.gives_whole_nodes();
     let asked = request.min_cpus_per_node.max(request.cpus_per_task).max(1);
-    let least = match memory(request, partition.default_memory, inventory) {
+    let least = match memory(request, Some(partition), inventory) {
         Memory::PerNode(mib) => mib,
         Memory::All => node_mib,
         Memory::PerCpu(mib) if whole => mib.saturating_mul(u64::from(node_cpus.max(asked))),

@@ -18,7 +18,7 @@ pub fn requested(request: &Request, partition: Option<&InventoryPartition>, inve
     let cpus = of_tasks.max(nodes * u64::from(request.min_cpus_per_node.max(1)));
     let mut gres = requested_gres(request, nodes);
     gres.retain(|kind, _| !inventory.uncounted_gres.contains(&kind.name));
-    let mem_mib = match memory(request, inventory.default_memory_in(partition), inventory) {
+    let mem_mib = match memory(request, partition, inventory) {
         Memory::PerNode(mib) => mib.saturating_mul(nodes),
         Memory::PerCpu(mib) => mib.saturating_mul(cpus),
         Memory::All => partition.map_or(0, |partition| partition.least_node.1).saturating_mul(nodes),

@@ -89,7 +89,7 @@ impl Counted {
         devices.sort();
         devices.dedup();
         devices.truncate(KINDS_MAX);
-        Self { memory: inventory.select.memory, devices }
+        Self { memory: inventory.counts_memory, devices }
     }
 
     pub(super) fn free(&self, free: &NodeFree) -> Amounts {

@@ -117,7 +117,7 @@ impl Prepared {
         self.capacities[node_type]?;
         let inventory = &pool.inventory;
         let total = &inventory.node_types[node_type].total;
-        let (select, cpus_left) = (inventory.select, self.request.cpus_per_node_max);
+        let (select, cpus_left) = (self.request.select, self.request.cpus_per_node_max);
         let idle = FreeNode { select, total, free: &total.free(), cpus_left };
         let taken = pool.counted.taken(&capacity::allocate(&self.request, idle, 0, portion)?);
         // The cores of --core-spec have to be free too.

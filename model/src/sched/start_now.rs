@@ -167,6 +167,6 @@ impl Pool {
     fn offer<'a>(&'a self, prepared: &Prepared, position: u32, free: &'a NodeFree) -> FreeNode<'a> {
         let until = self.now.saturating_add(prepared.time_limit_s);
         let cpus_left = PartitionCap::of(self, prepared, position).map_or(u32::MAX, |cap| cap.until(until));
-        FreeNode { select: self.inventory.select, total: &self.inventory.node_type(position).total, free, cpus_left }
+        FreeNode { select: prepared.request.select, total: &self.inventory.node_type(position).total, free, cpus_left }
     }
 }

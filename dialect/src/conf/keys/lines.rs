@@ -111,7 +111,7 @@ pub(in crate::conf) const PARTITION: &[Key] = &[
     acted("ReqResv", Bool, ""),
     acted("ResumeTimeout", Number(U16), ""),
     acted("RootOnly", Bool, ""),
-    inert("SelectTypeParameters", Flags(words::SELECT_PARAMETERS), ""),
+    acted("SelectTypeParameters", Flags(words::SELECT_PARAMETERS), ""),
     acted("Shared", Text, ""),
     acted("State", Choice(&["UP", "DOWN", "DRAIN", "INACTIVE"]), ""),
     acted("SuspendTime", Number(U32), ""),

@@ -83,5 +83,8 @@ fn at_level(mut partition: Partition, level: u32) -> Partition {
     if !Feature::Topologies.is_in(level) {
         (partition.exclusive_topo, partition.topology) = Default::default();
     }
+    if !Feature::PartitionSelect.is_in(level) {
+        partition.consumes = None;
+    }
     Partition { ignores_case: Feature::PartitionListsIgnoreCase.is_in(level), ..partition }
 }

@@ -10,6 +10,7 @@ mod blobs;
 mod buffers;
 mod cancel_conditions;
 mod choices;
+mod core_rules;
 mod cost;
 mod crontabs;
 mod current_rules;

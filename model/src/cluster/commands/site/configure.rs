@@ -117,7 +117,12 @@ impl Cluster {
             self.make_first_accounts();
         }
         self.meta.feature_level = level;
-        let of_partitions = [Feature::PartitionListsIgnoreCase, Feature::Topologies, Feature::NodeSetsInLists];
+        let of_partitions = [
+            Feature::PartitionListsIgnoreCase,
+            Feature::Topologies,
+            Feature::NodeSetsInLists,
+            Feature::PartitionSelect,
+        ];
         if of_partitions.iter().any(|feature| !feature.is_in(now) && feature.is_in(level)) {
             self.rebuild_partitions();
             self.events.push(Event::ScheduleAgain);

@@ -1,0 +1,67 @@
+//! Settings and options that decide which cores of a node a job gets, through the scheduler and apply.
+
+use muster_dialect::jobid::print_ids;
+use muster_proto::durable::{NodeAllocation, Request};
+
+use super::updates::schedule;
+use crate::cluster::Outcome;
+use crate::cluster::testing::*;
+use crate::resources::BitSet;
+
+/// n1 has two sockets of two cores, and `node_keys`. The partitions `p` and `q` have only n1, and `p` has `keys`.
+fn conf(node_keys: &str, keys: &str) -> String {
+    let nodes =
+        CONF.replace("Sockets=1 CoresPerSocket=4", "Sockets=2 CoresPerSocket=2").replace("Features=fast", node_keys);
+    format!("{nodes}DefMemPerCPU=100\nPartitionName=p Nodes=n1 {keys}\nPartitionName=q Nodes=n1\n")
+}
+
+fn site(conf: &str) -> Scene {
+    let mut scene = Scene::up_with(conf);
+    scene.raise_level();
+    scene
+}
+
+/// Submits a job and runs a cycle. `Err`: "refused" or "waits".
+fn start(
+    scene: &mut Scene,
+    partition: &str,
+    change: impl FnOnce(&mut Request),
+) -> Result<NodeAllocation, &'static str> {
+    let mut spec = changed(batch(), |spec| spec.policy.partitions = partition.into());
+    change(&mut spec.request);
+    let Outcome::Done(answer) = scene.try_submit(spec) else { return Err("refused") };
+    schedule(scene);
+    let attempt = scene.job(answer.sluid).live_attempt().ok_or("waits")?;
+    Ok(attempt.allocation.as_ref().unwrap().nodes[0].clone())
+}
+
+fn cores(scene: &mut Scene, partition: &str, change: impl FnOnce(&mut Request)) -> String {
+    match start(scene, partition, change) {
+        Ok(share) => print_ids(&Vec::from_iter(BitSet::from_bytes(&share.cores).iter()), 0),
+        Err(why) => why.to_owned(),
+    }
+}
+
+fn cpus(count: u32) -> impl FnOnce(&mut Request) {
+    move |request| request.cpus_per_task = count
+}
+
+#[test]
+fn only_the_partition_with_cr_socket_gives_whole_sockets() {
+    let conf = conf("", "SelectTypeParameters=CR_Socket_Memory");
+    assert_eq!(cores(&mut Scene::up_with(&conf), "p", cpus(1)), "0");
+    assert_eq!(cores(&mut site(&conf.replace("CR_Core_Memory", "CR_CPU_Memory")), "p", cpus(1)), "0");
+    let mut scene = site(&conf);
+    assert_eq!(["p", "q"].map(|name| cores(&mut scene, name, cpus(1))), ["0-1", "2"]);
+}
+
+#[test]
+fn memory_counts_only_in_the_partitions_that_allocate_it() {
+    let without = conf("", "SelectTypeParameters=CR_Core");
+    let with = conf("", "SelectTypeParameters=CR_Core_Memory").replacen("CR_Core_Memory", "CR_Core", 1);
+    for (conf, order) in [(without, ["p", "q", "p", "q"]), (with, ["q", "p", "q", "p"])] {
+        let mut scene = site(&conf);
+        let memory = |name| start(&mut scene, name, |it| it.mem_per_node_mib = Some(3_000)).map(|it| it.mem_mib);
+        assert_eq!(order.map(memory), [Ok(0), Ok(3_000), Ok(0), Err("waits")]);
+    }
+}
