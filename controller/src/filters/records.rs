@@ -113,7 +113,7 @@ fn partition(it: &Partition, cpus: u64) -> Fields {
         ("flag_default", u32::from(it.default).into()),
         ("flags", partition_flags(it).into()),
         ("max_cpus_per_node", most(it.max_cpus_per_node)),
-        ("max_cpus_per_socket", most(None)),
+        ("max_cpus_per_socket", most(it.max_cpus_per_socket)),
         ("max_mem_per_cpu", (it.max_mem_per_cpu_mib != 0).then_some(it.max_mem_per_cpu_mib).into()),
         ("max_mem_per_node", (it.max_mem_per_cpu_mib == 0).then_some(it.max_mem_per_node_mib).into()),
         ("max_nodes", most(it.max_nodes)),

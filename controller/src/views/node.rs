@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use muster_dialect::jobid::print_ids;
 use muster_dialect::{errno, hostlist};
 use muster_model::cluster::{Cluster, Job, Node};
 use muster_model::inventory::Inventory;
@@ -182,6 +183,8 @@ fn info(
         suspend_time_s: line.power.idle_ms().and_then(|ms| (ms / 1_000).try_into().ok()),
         address: set_or(&node.row.node_addr, &line.address),
         core_spec: line.spec_cores,
+        restricted_cores_per_gpu: line.restricted_cores_per_gpu,
+        restricted_cores: restricted_cores(inventory, index),
         cfg_tres: text(configured(inventory, node)),
         alloc_tres: text(allocated(node)),
         reservation,
@@ -191,6 +194,12 @@ fn info(
         member.local.read(|cluster| removed_nodes::show_as_draining(cluster, node, &mut info));
     }
     info
+}
+
+fn restricted_cores(inventory: &Inventory, index: u32) -> String {
+    let Some(position) = inventory.position_of(index) else { return String::new() };
+    let cores = inventory.node_type(position).total.restricted_cores();
+    print_ids(&Vec::from_iter(cores.iter()), 0)
 }
 
 fn set_or(set: &str, configured: &str) -> String {

@@ -113,6 +113,7 @@ fn keys(context: &DisplayContext, partition: &Partition) -> BTreeMap<String, Str
         ("Hidden", yes(partition.hidden)),
         ("LLN", yes(partition.least_loaded)),
         ("MaxCPUsPerNode", count(partition.max_cpus_per_node)),
+        ("MaxCPUsPerSocket", count(partition.max_cpus_per_socket)),
         ("MaxNodes", count(partition.max_nodes)),
         ("MinNodes", partition.min_nodes.to_string()),
         ("OverSubscribe", partition.oversubscribe.to_string()),

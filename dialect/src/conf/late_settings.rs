@@ -83,6 +83,8 @@ const ALL: &[LateSetting] = &[
     key("PrologFlags=ForceRequeueOnFail", 12, |config| config.scripts.prolog_flags.force_requeue_on_fail),
     key("user_resv_delete", 12, |config| config.has_word(&USER_RESERVATION_DELETE)),
     key("SelectTypeParameters of partitions", 12, |config| config.partitions.iter().any(|it| it.consumes().is_some())),
+    key("MaxCPUsPerSocket", 12, |config| config.partitions.iter().any(|it| it.max_cpus_per_socket.is_some())),
+    key("RestrictedCoresPerGPU", 12, |config| config.nodes.iter().any(|it| it.restricted_cores_per_gpu != 0)),
     key("ENFORCE_BINDING_GRES", 12, Config::enforces_gres_binding),
     key("disable_slurm_hydra_bootstrap", 12, |config| config.has_word(&DISABLE_HYDRA)).at_once(),
     file(&extensions::MPI, 12).at_once(),

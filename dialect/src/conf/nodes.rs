@@ -48,6 +48,7 @@ pub struct NodeConf {
     pub tmp_disk_mib: u64,
     pub mem_spec_limit_mib: u64,
     pub core_spec_count: u32,
+    pub restricted_cores_per_gpu: u32,
     pub cpu_bind: DefaultBind,
     pub cpu_spec_list: Option<String>,
     /// More words of `SlurmdParameters`. Only the node daemon reads them.
@@ -250,6 +251,7 @@ fn template(first: &str, fields: &Fields, around: &Surroundings<'_>, findings: &
         tmp_disk_mib: fields.number("TmpDisk").unwrap_or(0),
         mem_spec_limit_mib: fields.number("MemSpecLimit").unwrap_or(0),
         cpu_bind: fields.text("CpuBind").and_then(DefaultBind::parse).unwrap_or_default(),
+        restricted_cores_per_gpu: fields.number_u32("RestrictedCoresPerGPU").unwrap_or(0),
         core_spec_count: fields.number_u32("CoreSpecCount").unwrap_or(0),
         cpu_spec_list: fields.text("CpuSpecList").map(str::to_string),
         parameters: fields.list("Parameters").unwrap_or_default(),

@@ -12,7 +12,7 @@ use super::node::{Line, Node, Take, key, small_key};
 use super::partition_fields::oversubscribe;
 use crate::field::{Columns, Field};
 use crate::key::Shape::{Bound, Number, Optional, Set, Text, Words};
-use crate::value::{Value, limit, made, number, text, time};
+use crate::value::{Value, asked, limit, made, number, text, time};
 
 pub(crate) const UNKNOWN_LOAD: u32 = u32::MAX;
 const UNKNOWN_MEMORY: u64 = u64::MAX;
@@ -187,6 +187,9 @@ pub(crate) const NODE_SHOWN: &[Field<Line>] = &[
     })
     .json("effective_cpus", Number),
     node_name("CpuBind", "", |n| made(DefaultBind(n.info.cpu_bind).to_string())),
+    node_name("RestrictedCores", "", |n| text(&n.info.restricted_cores)).json("gpu_spec", Text),
+    node_name("RestrictedCoresPerGPU", "", |n| asked(n.info.restricted_cores_per_gpu))
+        .json("res_cores_per_gpu", Number),
     node_name("CurrentWatts", "", |n| number(n.row.energy().watts)).json("energy/current_watts", Set),
     node_name("InletCelsius", "", |n| n.row.inlet_celsius.map_or(Value::Absent, number)),
     node_name("InstanceId", "", |n| text(n.row.instance_id.as_deref().unwrap_or_default())).json("instance_id", Text),

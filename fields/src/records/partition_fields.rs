@@ -90,7 +90,7 @@ pub(crate) const FIELDS: &[Field<Line>] = &[
     field("", |p| made(cpu_bind(p).flags())).json("cpus/task_binding", Words).since(45),
     empty("defaults/job", Text),
     empty("defaults/memory_per_cpu", Number),
-    empty("maximums/cpus_per_socket", Bound),
+    setting("MaxCPUsPerSocket").json("maximums/cpus_per_socket", Bound),
     empty("maximums/memory_per_cpu", Number),
     empty("suspend_time", Optional),
     empty("timeouts/resume", Optional),

@@ -110,6 +110,12 @@ impl Reader<'_> {
             "defaults/time" => self.number("DefaultTime", member)?,
             "grace_time" => self.number("GraceTime", member)?,
             "maximums/cpus_per_node" => self.number("MaxCPUsPerNode", member)?,
+            // The key needs a feature level, and clients send back the default that they have read.
+            "maximums/cpus_per_socket" => {
+                if !is_default(member.value) || present(self.known, &self.update.name, "MaxCPUsPerSocket").is_some() {
+                    self.number("MaxCPUsPerSocket", member)?;
+                }
+            }
             "maximums/nodes" => self.number("MaxNodes", member)?,
             "maximums/over_time_limit" => self.number("OverTimeLimit", member)?,
             "maximums/partition_memory_per_cpu" => self.number("MaxMemPerCPU", member)?,
@@ -139,7 +145,7 @@ impl Reader<'_> {
         let is_set = !is_default(member.value);
         match path {
             "name" | "cluster" | "cpus/total" | "nodes/total" | "tres/configured" => {}
-            "defaults/job" | "maximums/cpus_per_socket" => {
+            "defaults/job" => {
                 if is_set {
                     return Err(member.unsupported());
                 }

@@ -19,6 +19,7 @@ Gres={Gres}
 NodeAddr={NodeAddr} NodeHostName={NodeHost} Port={Port}< Version={Version}>
 <OS={OS} >
 RealMemory={Memory} AllocMem={AllocMem} FreeMem={FreeMem} Sockets={Sockets} Boards={Boards}
+<RestrictedCoresPerGPU={RestrictedCoresPerGPU}({RestrictedCores}) >
 State={State} ThreadsPerCore={ThreadsPerCore} TmpDisk={Disk} Weight={Weight} Owner=N/A MCS_label=N/A
 <NextState={NextState}>
 <Partitions={Partitions} >
@@ -48,7 +49,7 @@ AllocNodes={AllocNodes}< Alternate={Alternate}> Default={Default}< CpuBind={CpuB
 DefaultTime={DefaultTime} DisableRootJobs={DisableRootJobs:NO} Exclusive={Exclusive} GraceTime={GraceTime:0} \
 Hidden={Hidden:NO}
 MaxNodes={MaxNodes:UNLIMITED} MaxTime={MaxTime} MinNodes={MinNodes:0} LLN={LLN:NO} \
-MaxCPUsPerNode={MaxCPUsPerNode:UNLIMITED} MaxCPUsPerSocket=UNLIMITED
+MaxCPUsPerNode={MaxCPUsPerNode:UNLIMITED} MaxCPUsPerSocket={MaxCPUsPerSocket:UNLIMITED}
 <NodeSets={NodeSets}>
 Nodes={Nodes}
 PriorityJobFactor={PriorityJobFactor:1} PriorityTier={PriorityTier:1} RootOnly={RootOnly:NO} ReqResv={ReqResv:NO} \

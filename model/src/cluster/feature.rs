@@ -152,6 +152,7 @@ features! {
     TaskDevices = 12, "With `ConstrainDevices`, a task can open only the GPUs that it is bound to.";
     CpuBind = 12, "`CpuBind` of nodes and partitions acts.";
     PartitionSelect = 12, "A partition allocates by its own `SelectTypeParameters`.";
+    CoreLimits = 12, "`MaxCPUsPerSocket` and `RestrictedCoresPerGPU` act.";
     TasksShareLast = 12, "With `--overcommit` or `--ntasks-per-core`, a step fills all its nodes before tasks share a CPU or core.";
     ExtensionIncludes = 12, "`helpers.conf` and `job_container.conf` may have `Include`.";
     NamespaceYaml = 12, "`namespace.yaml` acts.";

@@ -49,6 +49,8 @@ pub struct NodeLine {
     pub spec_cores: u32,
     /// Those of `CpuSpecList` or `spec_cores_first`.
     pub named_spec_cores: BitSet,
+    /// `RestrictedCoresPerGPU`
+    pub restricted_cores_per_gpu: u32,
     /// `MemSpecLimit` in MiB.
     pub spec_mem_mib: u64,
 }
@@ -116,6 +118,7 @@ impl NodeLine {
             reason: conf.reason.clone().unwrap_or_default(),
             spec_cores: conf.core_spec_count,
             named_spec_cores: BitSet::default(),
+            restricted_cores_per_gpu: conf.restricted_cores_per_gpu,
             spec_mem_mib: conf.mem_spec_limit_mib,
         }
     }
@@ -129,6 +132,7 @@ fn total(conf: &NodeConf) -> NodeTotal {
         threads_per_core: conf.threads_per_core,
         cores,
         skipped_cores: BitSet::default(),
+        gpu_cores: BTreeMap::new(),
         cpus: conf.cpus,
         mem_mib: conf.real_memory_mib.saturating_sub(conf.mem_spec_limit_mib),
         tmp_disk_mib: conf.tmp_disk_mib,

@@ -48,6 +48,7 @@ impl Partition {
             "minnodes" => self.min_nodes = number(text)?.unwrap_or(0),
             "maxnodes" => self.max_nodes = number(text)?,
             "maxcpuspernode" => self.max_cpus_per_node = number(text)?,
+            "maxcpuspersocket" => self.max_cpus_per_socket = number(text)?,
             "rootonly" => self.root_only = yes(text),
             "disablerootjobs" => self.disable_root_jobs = yes(text),
             "exclusiveuser" => self.exclusive_user = yes(text),

@@ -32,6 +32,8 @@ pub struct Partition {
     pub max_nodes: Option<u32>,
     /// `MaxCPUsPerNode`
     pub max_cpus_per_node: Option<u32>,
+    /// `MaxCPUsPerSocket`
+    pub max_cpus_per_socket: Option<u32>,
     /// `SelectTypeParameters`: what its jobs get, and whether memory is allocated. `None`: as in the cluster.
     pub consumes: Option<(Consumable, bool)>,
     /// `AllocNodes`: the list of the hosts from which jobs may come; `None`: all.
@@ -121,6 +123,7 @@ impl Partition {
             min_nodes: conf.min_nodes,
             max_nodes: conf.max_nodes,
             max_cpus_per_node: conf.max_cpus_per_node,
+            max_cpus_per_socket: conf.max_cpus_per_socket,
             consumes: conf.consumes(),
             alloc_nodes: conf.alloc_nodes.clone(),
             alternate: conf.alternate.clone().unwrap_or_default(),
@@ -186,6 +189,7 @@ impl Partition {
             min_nodes: 1,
             max_nodes: None,
             max_cpus_per_node: None,
+            max_cpus_per_socket: None,
             consumes: None,
             alloc_nodes: None,
             alternate: String::new(),

@@ -7,6 +7,7 @@ use crate::inventory::{Select, Unit};
 use crate::placement::cores::{CoreChoice, Order};
 use crate::placement::gres::{self, Preference};
 use crate::placement::request::ResourceRequest;
+use crate::policy::core_limits::includes_gpu;
 use crate::policy::memory::Memory;
 use crate::resources::{BitSet, NodeFree, NodeTotal};
 
@@ -35,6 +36,8 @@ pub(crate) struct FreeNode<'a> {
     pub(crate) free: &'a NodeFree,
     /// CPUs that the partition may still use here (`MaxCPUsPerNode`).
     pub(crate) cpus_left: u32,
+    /// Cores that other jobs of the partition have here. Needed only for `MaxCPUsPerSocket`.
+    pub(crate) partition_cores: &'a BitSet,
 }
 
 /// The part of a job that is planned for one node.
@@ -61,7 +64,8 @@ pub(crate) fn capacity(request: &ResourceRequest, offer: FreeNode) -> Option<Cap
     if tasks == 0 || devices == 0 || first_cores > cores || !has_gres {
         return None;
     }
-    if request.gres_binding == GresBinding::Enforced && offer.total.wiring.is_some() {
+    let is_bound = request.gres_binding == GresBinding::Enforced && offer.total.wiring.is_some();
+    if is_bound || request.core_limits.hold_on(offer.total) {
         Portion { tasks, devices } = most_if_bound(request, offer, Portion { tasks, devices });
     }
     let least = if request.fills_nodes { request.tasks_per_node } else { 1 };
@@ -72,7 +76,7 @@ pub(crate) fn capacity(request: &ResourceRequest, offer: FreeNode) -> Option<Cap
     })
 }
 
-/// The part of `most` that fits on the cores near the devices. Such a job spreads its devices evenly over its nodes.
+/// The part of `most` that fits if only certain cores serve. Such a job spreads its devices evenly over its nodes.
 fn most_if_bound(request: &ResourceRequest, offer: FreeNode, most: Portion) -> Portion {
     let fits = |tasks: u64, devices| allocate(request, offer, 0, Portion { tasks: tasks as u32, devices }).is_some();
     let tasks_with = |devices| highest(most.tasks.min(request.tasks).into(), |tasks| fits(tasks, devices)) as u32;
@@ -102,7 +106,7 @@ fn highest(mut most: u64, fits: impl Fn(u64) -> bool) -> u64 {
 
 /// Cores that the job could get here, limited by memory; `None`: the node cannot run it.
 fn cores_max(request: &ResourceRequest, offer: FreeNode) -> Option<u32> {
-    let FreeNode { select, total, free, cpus_left } = offer;
+    let FreeNode { select, total, free, cpus_left, .. } = offer;
     let per_core = total.cpus_per_core();
     let cores = if request.whole { whole_cores(request, offer)? } else { usable_count(offer) };
     if cores == 0 {
@@ -245,7 +249,7 @@ pub(crate) fn allocate(
     node: u32,
     portion: Portion,
 ) -> Option<NodeAllocation> {
-    let FreeNode { select, total, free, cpus_left } = offer;
+    let FreeNode { select, total, free, cpus_left, .. } = offer;
     let needed = cores_for(request, total, portion);
     let gres = take_gres(request, offer, portion, needed)?;
     let cores = match (request.whole, request.core_spec) {
@@ -321,7 +325,9 @@ fn choose_cores(request: &ResourceRequest, offer: FreeNode, count: u32, taken: &
     };
     let near =
         gres::near_cores(taken, total.wiring.as_deref().filter(|_| request.gres_binding != GresBinding::Disabled));
-    let choice = CoreChoice { free: &usable_cores(offer), per_socket: total.cores_per_socket, order };
+    let free =
+        request.core_limits.allowed(usable_cores(offer), total, |gpu| includes_gpu(taken, gpu), offer.partition_cores);
+    let choice = CoreChoice { free: &free, per_socket: total.cores_per_socket, order };
     let chosen = choice.take(count, &near, request.gres_binding == GresBinding::Enforced)?;
     if !takes_sockets {
         return Some(chosen);

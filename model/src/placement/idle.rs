@@ -5,7 +5,7 @@ use crate::placement::capacity::{self, Capacity, FreeNode};
 use crate::placement::gres;
 use crate::placement::layout::Candidate;
 use crate::placement::request::ResourceRequest;
-use crate::resources::NodeTotal;
+use crate::resources::{BitSet, NodeTotal};
 
 /// Whether a node has the sockets, cores and threads of `-B`.
 pub(crate) fn has_shape(request: &ResourceRequest, total: &NodeTotal) -> bool {
@@ -23,8 +23,13 @@ pub(crate) fn type_capacities(request: &ResourceRequest, inventory: &Inventory) 
             && has_shape(request, total)
             && request.uncounted_gres.iter().all(|wanted| gres::offers_uncounted(total, wanted))
             && total.tmp_disk_mib >= request.tmp_disk_mib;
-        let offer =
-            FreeNode { select: request.select, total, free: &total.free(), cpus_left: request.cpus_per_node_max };
+        let offer = FreeNode {
+            select: request.select,
+            total,
+            free: &total.free(),
+            cpus_left: request.cpus_per_node_max,
+            partition_cores: &BitSet::default(),
+        };
         if serves { capacity::capacity(request, offer) } else { None }
     };
     inventory.node_types.iter().map(fit_of).collect()

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use muster_dialect::distribution::arbitrary;
 use muster_dialect::hostlist;
-use muster_dialect::tres::GresRequest;
+use muster_dialect::tres::{GPU, GresRequest, is_part_of_gpu};
 use muster_proto::durable::{GresBinding, Request};
 
 use crate::config::Partition;
@@ -17,6 +17,7 @@ use crate::placement::feature_sets::{self, FeatureSets};
 use crate::placement::features::Features;
 use crate::placement::{cores, gres};
 use crate::policy::blocks::{BlockRule, Segments};
+use crate::policy::core_limits::CoreLimits;
 use crate::policy::memory::{Memory, memory};
 use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::node_counts;
@@ -93,6 +94,7 @@ pub(crate) struct ResourceRequest {
     /// Its `--extra` chooses nodes.
     pub(crate) has_extra_constraint: bool,
     pub(crate) whole: bool,
+    pub(crate) core_limits: CoreLimits,
     pub(crate) user_exclusive: bool,
     pub(crate) contiguous: bool,
     pub(crate) overcommit: bool,
@@ -115,6 +117,12 @@ impl ResourceRequest {
         let may_change_features =
             !class.request.external && inventory.may_change_features(class.user, &class.user_name);
         Ok(Self { may_change_features, ..Self::of(&class.request, partition, inventory)? })
+    }
+
+    /// Whether it asks for GPUs, or for parts of one.
+    pub(crate) fn has_gpus(&self) -> bool {
+        let mut all = self.gres_per_node.iter().chain(&self.gres_per_task).chain(&self.gres_per_job);
+        all.any(|it| it.name == GPU || is_part_of_gpu(&it.name))
     }
 
     /// See [`BlockRule::new`].
@@ -180,6 +188,7 @@ impl ResourceRequest {
         let prefer = Features::parse(&options.prefer).ok().filter(|prefer| *prefer != Features::Any);
         let preferred_sets =
             || feature_sets::preferred(prefer.as_ref()?, &constraint.sets, inventory.helpers.as_ref()?);
+        let whole = takes_whole_nodes(request, rules, inventory.select);
         Ok(Self {
             min_nodes: nodes.min,
             max_nodes: nodes.max,
@@ -225,7 +234,8 @@ impl ResourceRequest {
             required,
             excluded,
             has_extra_constraint: !options.extra_constraint.is_empty(),
-            whole: takes_whole_nodes(request, rules, inventory.select),
+            whole,
+            core_limits: CoreLimits::new(partition, whole),
             user_exclusive: takes_user_nodes(request, rules),
             contiguous: request.contiguous,
             overcommit: request.overcommit,

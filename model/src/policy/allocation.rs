@@ -6,13 +6,14 @@ use muster_proto::durable::{Allocation, NodeAllocation, Request};
 
 use crate::config::Partition;
 use crate::inventory::{Inventory, InventoryPartition};
+use crate::policy::core_limits::{CoreLimits, includes_gpu};
 use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::{node_counts, takes_count, wanted_cpus};
 use crate::policy::partition_sizing::in_partition;
 use crate::policy::reserved::Stay;
 use crate::policy::topology::{are_close, blocked_by, exclusive_topology};
 use crate::policy::{Conflict, Denial, Occupants, takes_user_nodes, takes_whole_nodes};
-use crate::resources::{BitSet, GresKind, JobClass, Misfit, NodeFree, devices_in};
+use crate::resources::{BitSet, GresKind, JobClass, Misfit, NodeFree, NodeTotal, devices_in};
 
 /// The current state of a node.
 #[derive(Clone, Debug)]
@@ -23,6 +24,8 @@ pub struct NodeNow<'a> {
     pub occupants: Occupants,
     /// CPUs that jobs of the same partition have there. Counted only if `MaxCPUsPerNode` limits them.
     pub partition_cpus: u32,
+    /// Their cores that the job cannot have too. Collected only if `MaxCPUsPerSocket` limits them.
+    pub partition_cores: BitSet,
     /// Cores that reservations leave to the job; `None`: there are no reservations.
     pub open_cores: Option<u32>,
     /// Devices that reservations leave to the job, of the kinds that they have there.
@@ -63,9 +66,11 @@ pub fn accepts(
             return Err(conflict(Conflict::Twice));
         }
         seen.insert(position);
+        let total = &inventory.node_type(position).total;
         let now = nodes.now(share.node, rules, stay).filter(|_| rules.nodes.contains(&share.node));
         let now = now.ok_or(conflict(Conflict::Unusable))?;
         check_free(share, &now.free, inventory).map_err(conflict)?;
+        check_core_limits(CoreLimits::new(partition, whole), share, total, &now).map_err(conflict)?;
         if now.open_cores.is_some_and(|open| BitSet::from_bytes(&share.cores).len() > open)
             || now.open_devices.iter().any(|(kind, open)| devices_in(share, kind) > *open)
         {
@@ -138,6 +143,20 @@ fn check_free(share: &NodeAllocation, free: &NodeFree, inventory: &Inventory) ->
         Misfit::Memory => Conflict::Memory,
         Misfit::Gres => Conflict::Gres,
     })
+}
+
+fn check_core_limits(
+    limits: CoreLimits,
+    share: &NodeAllocation,
+    total: &NodeTotal,
+    now: &NodeNow,
+) -> Result<(), Conflict> {
+    if !limits.hold_on(total) {
+        return Ok(());
+    }
+    let cores = BitSet::from_bytes(&share.cores);
+    let allowed = limits.allowed(cores.clone(), total, |gpu| includes_gpu(&share.gres, gpu), &now.partition_cores);
+    if cores.is_subset(&allowed) { Ok(()) } else { Err(Conflict::Cores) }
 }
 
 /// Features never change under another job.

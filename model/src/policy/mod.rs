@@ -10,6 +10,7 @@
 
 pub mod allocation;
 pub(crate) mod blocks;
+pub(crate) mod core_limits;
 pub mod cores;
 pub mod deadline;
 pub mod limit;

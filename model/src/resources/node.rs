@@ -112,6 +112,8 @@ pub struct NodeTotal {
     pub cores: u32,
     /// Only in the resources for jobs: named cores that the system keeps. `cores` does not count them.
     pub skipped_cores: BitSet,
+    /// Only in the inventory: the cores of `RestrictedCoresPerGPU`, by the number of their GPU.
+    pub gpu_cores: BTreeMap<u32, BitSet>,
     /// Processors as Slurm counts them (`CPUs=`): a core stands for `cpus / cores` of them.
     pub cpus: u32,
     /// Memory for jobs, MiB.
@@ -142,6 +144,23 @@ impl NodeTotal {
     /// Whether this is one of its cores.
     pub fn has_core(&self, core: u32) -> bool {
         core < self.cores + self.skipped_cores.len() && !self.skipped_cores.contains(core)
+    }
+
+    /// Sets `each` cores aside for every GPU: the lowest ones near it that no other GPU has.
+    pub(crate) fn restrict_cores(&mut self, each: u32) {
+        let mut left = self.core_set();
+        let pools = self.gres.iter().filter(|(of, _)| of.name == GPU);
+        for gpu in pools.flat_map(|(_, pool)| pool.indices.iter()) {
+            let near = self.wiring.as_ref().and_then(|wiring| wiring.cores(GPU, gpu));
+            let cores: BitSet = near.unwrap_or(&left).common(&left).iter().take(each as usize).collect();
+            left.subtract(&cores);
+            self.gpu_cores.insert(gpu, cores);
+        }
+    }
+
+    /// The cores that only jobs with a GPU get.
+    pub fn restricted_cores(&self) -> BitSet {
+        self.gpu_cores.values().flat_map(BitSet::iter).collect()
     }
 
     /// Whether jobs can get parts of its GPUs.

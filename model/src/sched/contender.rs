@@ -64,6 +64,9 @@ impl Contender<'_> {
         for part in &mut allocation.nodes {
             let tried = pool.inventory.position_of(part.node).and_then(|position| trial.get_key_value(&position));
             let Some((position, node)) = tried else { continue };
+            if request.core_limits.hold_on(&pool.inventory.node_type(*position).total) {
+                continue;
+            }
             let (loads, chosen) = (pool.core_loads(*position), BitSet::from_bytes(&part.cores));
             let mut open: Vec<u32> = node.free.cores.iter().collect();
             open.sort_by_key(|core| (loads.of(*core), !chosen.contains(*core)));

@@ -219,6 +219,23 @@ impl PoolNode {
         self.jobs_of(partition).map(|(_, cpus)| cpus).sum()
     }
 
+    /// Cores that jobs of a partition have there.
+    pub(super) fn cores_of(&self, partition: &str) -> BitSet {
+        let mut all = BitSet::default();
+        self.held_cores().filter(|(job, _)| job.partition == partition).for_each(|(_, cores)| all.add(&cores));
+        all
+    }
+
+    /// When each job there should end.
+    pub(super) fn ends(&self) -> impl Iterator<Item = Time> {
+        self.parts.iter().map(|part| part.job.end())
+    }
+
+    /// Each job there with its cores.
+    pub(super) fn held_cores(&self) -> impl Iterator<Item = (&Running, BitSet)> {
+        self.parts.iter().map(|part| (&*part.job, BitSet::from_bytes(&part.allocation.cores)))
+    }
+
     /// The end and the CPUs of each job of a partition there.
     pub(super) fn jobs_of(&self, partition: &str) -> impl Iterator<Item = (Time, u32)> {
         let own = self.parts.iter().filter(move |part| part.job.partition == partition);
@@ -515,6 +532,7 @@ impl Nodes for Pool {
             free: Cow::Borrowed(&node.free),
             occupants: node.occupants,
             partition_cpus: partition.max_cpus_per_node.map_or(0, |_| node.cpus_of(&partition.name)),
+            partition_cores: partition.max_cpus_per_socket.map(|_| node.cores_of(&partition.name)).unwrap_or_default(),
             open_cores,
             open_devices,
         })

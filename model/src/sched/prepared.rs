@@ -10,7 +10,7 @@ use crate::placement::choice;
 use crate::placement::idle::type_capacities;
 use crate::placement::request::ResourceRequest;
 use crate::policy::{Denial, partition};
-use crate::resources::JobClass;
+use crate::resources::{BitSet, JobClass};
 use crate::sched::amounts::Amounts;
 use crate::sched::availability::Availability;
 use crate::sched::pool::Pool;
@@ -118,7 +118,7 @@ impl Prepared {
         let inventory = &pool.inventory;
         let total = &inventory.node_types[node_type].total;
         let (select, cpus_left) = (self.request.select, self.request.cpus_per_node_max);
-        let idle = FreeNode { select, total, free: &total.free(), cpus_left };
+        let idle = FreeNode { select, total, free: &total.free(), cpus_left, partition_cores: &BitSet::default() };
         let taken = pool.counted.taken(&capacity::allocate(&self.request, idle, 0, portion)?);
         // The cores of --core-spec have to be free too.
         Some(if self.request.whole { taken.with_cores(total.cores) } else { taken })

@@ -9,7 +9,7 @@ use crate::placement::capacity::{self, Capacity, FreeNode, Portion};
 use crate::placement::choice;
 use crate::placement::layout::Candidate;
 use crate::policy::reserved::Stay;
-use crate::resources::{GresKind, NodeFree};
+use crate::resources::{BitSet, GresKind, NodeFree};
 use crate::sched::amounts::Amounts;
 use crate::sched::demand::Demand;
 use crate::sched::partition_cap::PartitionCap;
@@ -113,9 +113,10 @@ impl Pool {
         }
         let portions = choice::choose_by(&prepared.request, &self.inventory, &candidates, &rank)?;
         let part = |&(position, portion): &(u32, Portion)| {
-            let free = self.free_until(prepared, position, until);
-            let offer = self.offer(prepared, position, &free);
-            capacity::allocate(&prepared.request, offer, self.inventory.node(position).index, portion)
+            let node = self.inventory.node(position).index;
+            self.with_offer(prepared, position, until, |offer| {
+                capacity::allocate(&prepared.request, offer, node, portion)
+            })
         };
         let nodes = portions.iter().map(part).collect::<Option<Vec<NodeAllocation>>>()?;
         let Scope { partition, reservation } = &prepared.scope;
@@ -138,8 +139,7 @@ impl Pool {
         if !admits || node.is_blocked() || (alone && prepared.availability(self, position).is_planned_before(until)) {
             return None;
         }
-        let free = self.free_until(prepared, position, until);
-        capacity::capacity(&prepared.request, self.offer(prepared, position, &free))
+        self.with_offer(prepared, position, until, |offer| capacity::capacity(&prepared.request, offer))
     }
 
     /// What is free now, and that no planned start needs before `until`.
@@ -164,9 +164,25 @@ impl Pool {
         self.counted.amounts(cores.unwrap_or(u32::MAX), u64::MAX, count)
     }
 
-    fn offer<'a>(&'a self, prepared: &Prepared, position: u32, free: &'a NodeFree) -> FreeNode<'a> {
-        let until = self.now.saturating_add(prepared.time_limit_s);
-        let cpus_left = PartitionCap::of(self, prepared, position).map_or(u32::MAX, |cap| cap.until(until));
-        FreeNode { select: prepared.request.select, total: &self.inventory.node_type(position).total, free, cpus_left }
+    /// Calls `take` with what the node has for a job that runs until then.
+    fn with_offer<T>(&self, prepared: &Prepared, position: u32, until: Time, take: impl FnOnce(FreeNode) -> T) -> T {
+        let (node, total) = (&self.nodes[position as usize], &self.inventory.node_type(position).total);
+        let end = self.now.saturating_add(prepared.time_limit_s);
+        let mut cpus_left = PartitionCap::of(self, prepared, position).map_or(u32::MAX, |cap| cap.until(end));
+        let mut free = self.free_until(prepared, position, until);
+        let mut partition_cores = BitSet::default();
+        if prepared.request.core_limits.hold_on(total) {
+            // Plans and reservations only count cores. The lowest ones may be closed to the job, so it chooses among all.
+            cpus_left = cpus_left.min(free.cores.len() * total.cpus_per_core());
+            free.to_mut().cores.clone_from(&node.free.cores);
+            partition_cores = node.cores_of(&prepared.scope.partition);
+        }
+        take(FreeNode {
+            select: prepared.request.select,
+            total,
+            free: &free,
+            cpus_left,
+            partition_cores: &partition_cores,
+        })
     }
 }

@@ -208,6 +208,7 @@ fn partition(text: &str, index: &BTreeMap<String, u32>) -> Partition {
         min_nodes: number("MinNodes").unwrap_or(0),
         max_nodes: number("MaxNodes"),
         max_cpus_per_node: number("MaxCPUsPerNode"),
+        max_cpus_per_socket: None,
         consumes: None,
         ignores_case: true,
         alloc_nodes: None,

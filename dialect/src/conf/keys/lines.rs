@@ -3,7 +3,7 @@
 //! These tables have no defaults: missing keys are filled in by `nodes` and `partitions`.
 
 use super::super::value::Kind::{Bool, Choice, Count, Flags, List, Number, Span, Text};
-use super::{Key, acted, acted_words, inert, inert_guard, words};
+use super::{Key, acted, acted_words, inert, words};
 
 const U16: u64 = u16::MAX as u64;
 const U32: u64 = u32::MAX as u64;
@@ -32,7 +32,7 @@ pub(in crate::conf) const NODE: &[Key] = &[
     acted("Procs", Count(U16), ""),
     acted("RealMemory", Count(MIB), ""),
     acted("Reason", Text, ""),
-    inert("RestrictedCoresPerGPU", Count(U16), ""),
+    acted("RestrictedCoresPerGPU", Count(U16), ""),
     acted("Sockets", Count(U16), ""),
     acted("SocketsPerBoard", Count(U16), ""),
     acted("State", Choice(NODE_STATES), ""),
@@ -92,7 +92,7 @@ pub(in crate::conf) const PARTITION: &[Key] = &[
     acted("Hidden", Bool, ""),
     acted("LLN", Bool, ""),
     acted("MaxCPUsPerNode", Number(U32), ""),
-    inert_guard("MaxCPUsPerSocket", Number(U32), ""),
+    acted("MaxCPUsPerSocket", Number(U32), ""),
     acted("MaxMemPerCPU", Number(MIB), ""),
     acted("MaxMemPerNode", Number(MIB), ""),
     acted("MaxNodes", Number(U32), ""),

@@ -166,7 +166,6 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
         ("InactiveLimit=30", false),
         ("NamespaceType=namespace/tmpfs", true),
         ("NamespaceType=namespace/linux", true),
-        ("PartitionName=q Nodes=n1 MaxCPUsPerSocket=2", true),
     ] {
         let said = findings(line);
         let (grave, words) = match is_guard {

@@ -227,6 +227,9 @@ impl Cluster {
             if self.has(Feature::AwaitedDevices) && node.awaits_devices() {
                 total = node.line.with_configured_devices(total);
             }
+            if self.has(Feature::CoreLimits) && node.line.restricted_cores_per_gpu != 0 {
+                total.restrict_cores(node.line.restricted_cores_per_gpu);
+            }
             if self.has(Feature::UncountedGres) {
                 total.uncounted_gres = node.line.uncounted_gres(node.found_gres());
             }

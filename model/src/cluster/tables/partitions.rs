@@ -83,6 +83,9 @@ fn at_level(mut partition: Partition, level: u32) -> Partition {
     if !Feature::Topologies.is_in(level) {
         (partition.exclusive_topo, partition.topology) = Default::default();
     }
+    if !Feature::CoreLimits.is_in(level) {
+        partition.max_cpus_per_socket = None;
+    }
     if !Feature::PartitionSelect.is_in(level) {
         partition.consumes = None;
     }

@@ -1,7 +1,7 @@
 //! Settings and options that decide which cores of a node a job gets, through the scheduler and apply.
 
 use muster_dialect::jobid::print_ids;
-use muster_proto::durable::{NodeAllocation, Request};
+use muster_proto::durable::{NodeAllocation, Request, Sharing};
 
 use super::updates::schedule;
 use crate::cluster::Outcome;
@@ -64,4 +64,32 @@ fn memory_counts_only_in_the_partitions_that_allocate_it() {
         let memory = |name| start(&mut scene, name, |it| it.mem_per_node_mib = Some(3_000)).map(|it| it.mem_mib);
         assert_eq!(order.map(memory), [Ok(0), Ok(3_000), Ok(0), Err("waits")]);
     }
+}
+
+#[test]
+fn a_partition_leaves_the_rest_of_each_socket_to_others() {
+    let conf = conf("", "MaxCPUsPerSocket=1");
+    assert_eq!(cores(&mut Scene::up_with(&conf), "p", cpus(2)), "0-1");
+    assert_eq!(cores(&mut site(&conf), "p", |it| it.set_sharing(Sharing::Exclusive)), "0-3");
+    let mut scene = site(&conf);
+    assert_eq!([3, 1, 1, 1].map(|count| cores(&mut scene, "p", cpus(count))), ["refused", "0", "2", "waits"]);
+    assert_eq!(cores(&mut scene, "q", cpus(2)), "1,3");
+}
+
+#[test]
+fn a_restricted_core_goes_only_with_its_gpu() {
+    let conf = conf("RestrictedCoresPerGPU=1", "");
+    assert_eq!(cores(&mut Scene::up_with(&conf), "p", cpus(3)), "0-2");
+    let with_gpu = |scene: &mut Scene, count: u32| {
+        cores(scene, "p", |request| {
+            request.cpus_per_task = count;
+            request.tres_per_node = "gres:gpu:1".into();
+        })
+    };
+    assert_eq!([4, 3].map(|count| with_gpu(&mut site(&conf), count)), ["refused", "0,2-3"]);
+    let mut scene = site(&conf);
+    assert_eq!([3, 2, 1].map(|count| cores(&mut scene, "p", cpus(count))), ["refused", "2-3", "waits"]);
+    assert_eq!(with_gpu(&mut scene, 1), "0", "the waiting job does not keep the node");
+    let plain = scene.submit(batch());
+    assert!(scene.place(plain, &[(0, 0b10)]).is_err(), "apply refuses the core too");
 }

@@ -12,7 +12,7 @@ use crate::connect::{Refusal, block_on};
 
 const NAME_KEYS: [&str; 3] = ["partitionname", "partition", "part"];
 /// Keys of partition lines that can be changed, as slurm.conf spells them.
-const KEYS: [&str; 38] = [
+const KEYS: [&str; 39] = [
     "AllocN[odes]",
     "AllowA[ccounts]",
     "AllowG[roups]",
@@ -33,6 +33,7 @@ const KEYS: [&str; 38] = [
     "H[idden]",
     "L[LN]",
     "MaxC[PUsPerNode]",
+    "MaxCPUsPerS[ocket]",
     "MaxMemPerC[PU]",
     "MaxMemPerN[ode]",
     "MaxN[odes]",

@@ -22,11 +22,12 @@ use crate::config::Partition;
 /// `NodeAddr` or `NodeHostname` that scontrol sets, bytes: the length of a DNS name.
 const HOST_NAME_BYTES_MAX: usize = 253;
 /// The keys of a partition that scontrol may change only from a feature level on.
-const NEWER_KEYS: [(&str, Feature); 6] = [
+const NEWER_KEYS: [(&str, Feature); 7] = [
     ("allocnodes", Feature::AllocNodes),
     ("alternate", Feature::AlternatePartitions),
     ("cpubind", Feature::CpuBind),
     ("exclusive", Feature::Topologies),
+    ("maxcpuspersocket", Feature::CoreLimits),
     ("powerdownonidle", Feature::PowerDownOnIdle),
     ("topology", Feature::Topologies),
 ];

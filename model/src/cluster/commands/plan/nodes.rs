@@ -47,6 +47,7 @@ impl Nodes for NodesFor<'_> {
         let node = self.cluster.nodes.get(node).filter(|node| node.is_usable())?;
         let open = self.newcomer.open_cores(node.allocations.iter().filter_map(|(sluid, it)| self.tenant(*sluid, it)));
         let (mut occupants, mut partition_cpus) = (Occupants::default(), 0);
+        let mut partition_cores = BitSet::default();
         let mut reserved: Vec<(&str, BitSet, &NodeAllocation)> = Vec::new();
         for (sluid, share) in &node.allocations {
             let Some((job, attempt)) = self.cluster.placed(*sluid) else { continue };
@@ -56,10 +57,14 @@ impl Nodes for NodesFor<'_> {
             if partition.max_cpus_per_node.is_some() && allocation.partition == partition.name {
                 partition_cpus += share.cpus;
             }
+            if partition.max_cpus_per_socket.is_some() && allocation.partition == partition.name {
+                partition_cores.add(&BitSet::from_bytes(&share.cores));
+            }
             if !allocation.reservation.is_empty() {
                 reserved.push((&allocation.reservation, BitSet::from_bytes(&share.cores), share));
             }
         }
+        partition_cores.subtract(&open);
         let (mut free, all) = (node.free_for_jobs(), self.cluster.reservations.in_force());
         if !open.is_empty() {
             free.to_mut().open(&open, &node.total_for_jobs());
@@ -74,6 +79,6 @@ impl Nodes for NodesFor<'_> {
             reserved.iter().filter(|(name, ..)| *name == of.row.name).map(|(.., share)| devices_in(share, kind)).sum()
         };
         let open_devices = open_devices(all, node.index(), &free, stay, used);
-        Some(NodeNow { free, occupants, partition_cpus, open_cores, open_devices })
+        Some(NodeNow { free, occupants, partition_cpus, partition_cores, open_cores, open_devices })
     }
 }
