@@ -4,9 +4,10 @@
 
 use super::extensions::{self, Extension};
 use super::parameters::{
-    ALLOW_ZERO_LICENSES, BLOCK_AS_NODE_RANK, DISABLE_HYDRA, EXTRA_CONSTRAINTS, GPU_FAULTS,
+    ALLOW_ZERO_LICENSES, BLOCK_AS_NODE_RANK, DISABLE_HYDRA, DRAGONFLY, EXTRA_CONSTRAINTS, GPU_FAULTS,
     IGNORE_CONSTRAINT_VALIDATION, IGNORE_PREFER_VALIDATION, NODE_MEMORY_PERCENT, PACK_SERIAL_AT_END,
-    REQUEUE_ON_RESUME_FAILURE, SPEC_CORES_FIRST, SUSPECT_NODES, SWITCH_AS_NODE_RANK, USER_RESERVATION_DELETE,
+    REQUEUE_ON_RESUME_FAILURE, SPEC_CORES_FIRST, SUSPECT_NODES, SWITCH_AS_NODE_RANK, TOPO_OPTIONAL,
+    USER_RESERVATION_DELETE,
 };
 use super::{Config, OciConf, Value};
 
@@ -85,6 +86,8 @@ const ALL: &[LateSetting] = &[
     key("SelectTypeParameters of partitions", 12, |config| config.partitions.iter().any(|it| it.consumes().is_some())),
     key("MaxCPUsPerSocket", 12, |config| config.partitions.iter().any(|it| it.max_cpus_per_socket.is_some())),
     key("RestrictedCoresPerGPU", 12, |config| config.nodes.iter().any(|it| it.restricted_cores_per_gpu != 0)),
+    key("TopoOptional", 12, |config| config.has_word(&TOPO_OPTIONAL)),
+    key("Dragonfly", 12, |config| config.has_word(&DRAGONFLY)),
     key("ENFORCE_BINDING_GRES", 12, Config::enforces_gres_binding),
     key("disable_slurm_hydra_bootstrap", 12, |config| config.has_word(&DISABLE_HYDRA)).at_once(),
     file(&extensions::MPI, 12).at_once(),

@@ -153,6 +153,7 @@ features! {
     CpuBind = 12, "`CpuBind` of nodes and partitions acts.";
     PartitionSelect = 12, "A partition allocates by its own `SelectTypeParameters`.";
     CoreLimits = 12, "`MaxCPUsPerSocket` and `RestrictedCoresPerGPU` act.";
+    TreeParameters = 12, "`TopoOptional` and `Dragonfly` act.";
     TasksShareLast = 12, "With `--overcommit` or `--ntasks-per-core`, a step fills all its nodes before tasks share a CPU or core.";
     ExtensionIncludes = 12, "`helpers.conf` and `job_container.conf` may have `Include`.";
     NamespaceYaml = 12, "`namespace.yaml` acts.";

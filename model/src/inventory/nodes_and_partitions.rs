@@ -208,6 +208,10 @@ pub struct Inventory {
     pub layout: Topologies,
     /// The trees and block topologies of `layout`, by name.
     pub topologies: BTreeMap<String, Arc<Topology>>,
+    /// `TopologyParam=TopoOptional`
+    pub(crate) are_trees_optional: bool,
+    /// `TopologyParam=Dragonfly`
+    pub(crate) is_dragonfly: bool,
     /// What jobs may wait for although the cluster lacks it.
     pub awaited: Awaited,
     /// `None`: no feature can change.
@@ -259,6 +263,8 @@ impl Inventory {
             layout: places
                 .map_or_else(|| config.conf.conf_topologies(), |it| config.topologies.clone().with_places(it)),
             topologies: BTreeMap::new(),
+            are_trees_optional: false,
+            is_dragonfly: false,
             awaited: Awaited::default(),
             helpers: None,
             external: Arc::default(),

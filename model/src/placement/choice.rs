@@ -120,7 +120,8 @@ impl Choice<'_> {
     }
 
     /// At least `least` nodes below the lowest possible switch. Of several, the one with the fewest candidates is taken,
-    /// so that larger gaps stay. `size`: the number of nodes that decides the size of the job's block.
+    /// so that larger gaps stay; with `Dragonfly` the first one.
+    /// `size`: the number of nodes that decides the size of the job's block.
     fn close_together(
         &self,
         topology: &Topology,
@@ -134,7 +135,9 @@ impl Choice<'_> {
         topology.levels.iter().take(top.map_or(usize::MAX, |top| top + 1)).find_map(|level| {
             let groups = level.iter().map(|leaves| self.of_leaves(leaves.iter().filter_map(|leaf| by_leaf.get(leaf))));
             let mut groups: Vec<Vec<Candidate>> = groups.filter(|nodes| nodes.len() >= least).collect();
-            groups.sort_by_key(Vec::len);
+            if !self.inventory.is_dragonfly {
+                groups.sort_by_key(Vec::len);
+            }
             groups.iter().find_map(|nodes| self.by_counts(nodes))
         })
     }
@@ -146,7 +149,23 @@ impl Choice<'_> {
         if self.request.switches != 0 {
             leaves.truncate(self.request.switches as usize);
         }
+        if self.inventory.is_dragonfly {
+            return self.in_turns(&leaves);
+        }
         leaves.into_iter().flatten().copied().collect()
+    }
+
+    /// `Dragonfly`: the required nodes, and then one node of each leaf in turn.
+    fn in_turns(&self, leaves: &[&Vec<Candidate>]) -> Vec<Candidate> {
+        let mut turns: Vec<(u32, Candidate)> = Vec::new();
+        for nodes in leaves {
+            let (required, others): (Vec<Candidate>, Vec<Candidate>) =
+                nodes.iter().partition(|it| self.is_required(it.0));
+            turns.extend(required.into_iter().map(|node| (0, node)));
+            turns.extend((1..).zip(others));
+        }
+        turns.sort_by_key(|(turn, node)| (*turn, node.0));
+        turns.into_iter().map(|(_, node)| node).collect()
     }
 
     /// Picks the nodes of each count, and then treats them as required. Nodes that few other counts could use come first.

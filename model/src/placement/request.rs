@@ -22,7 +22,7 @@ use crate::policy::memory::{Memory, memory};
 use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::node_counts;
 use crate::policy::partition_sizing::in_partition;
-use crate::policy::topology::{blocked_around, exclusive_topology};
+use crate::policy::topology::{blocked_around, exclusive_topology, follows_topology};
 use crate::policy::{Denial, takes_user_nodes, takes_whole_nodes};
 use crate::resources::licenses::Licenses;
 use crate::resources::{JobClass, licenses};
@@ -188,6 +188,7 @@ impl ResourceRequest {
         let prefer = Features::parse(&options.prefer).ok().filter(|prefer| *prefer != Features::Any);
         let preferred_sets =
             || feature_sets::preferred(prefer.as_ref()?, &constraint.sets, inventory.helpers.as_ref()?);
+        let has_topology = follows_topology(request, partition, inventory);
         let whole = takes_whole_nodes(request, rules, inventory.select);
         Ok(Self {
             min_nodes: nodes.min,
@@ -210,8 +211,8 @@ impl ResourceRequest {
             block_cores: cores::is_block(&request.distribution, inventory.select),
             gres_binding: options.gres_binding(),
             switches: if options.waits_for_switches { options.switches } else { 0 },
-            topology: partition.topology.clone(),
-            is_divided: partition.is_divided,
+            topology: if has_topology { partition.topology.clone() } else { None },
+            is_divided: has_topology && partition.is_divided,
             segments: Segments::of(request),
             exclusive_topology: exclusive_topology(request, partition),
             tasks_per_node: or_none(request.ntasks_per_node).min(or_none(by_gpus)),

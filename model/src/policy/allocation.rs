@@ -11,7 +11,7 @@ use crate::policy::named_nodes::NamedNodes;
 use crate::policy::partition::{node_counts, takes_count, wanted_cpus};
 use crate::policy::partition_sizing::in_partition;
 use crate::policy::reserved::Stay;
-use crate::policy::topology::{are_close, blocked_by, exclusive_topology};
+use crate::policy::topology::{are_close, blocked_by, exclusive_topology, follows_topology};
 use crate::policy::{Conflict, Denial, Occupants, takes_user_nodes, takes_whole_nodes};
 use crate::resources::{BitSet, GresKind, JobClass, Misfit, NodeFree, NodeTotal, devices_in};
 
@@ -82,7 +82,7 @@ pub fn accepts(
         }
     }
     let positions: Vec<u32> = inventory.positions_in(allocation).collect();
-    if !are_close(request, partition, &positions)
+    if (follows_topology(request, partition, inventory) && !are_close(request, partition, &positions))
         || allocation.exclusive_topology != exclusive_topology(request, partition)
     {
         return Err(Denial::AllocationTopology);

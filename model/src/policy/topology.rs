@@ -33,6 +33,14 @@ pub(crate) fn blocked_around(
     all.into_iter().collect()
 }
 
+/// Whether the topology chooses the job's nodes. With `TopoOptional`, a tree does so only if the job asks for switches.
+pub(crate) fn follows_topology(request: &Request, partition: &InventoryPartition, inventory: &Inventory) -> bool {
+    !inventory.are_trees_optional
+        || request.options().switches != 0
+        || partition.topology.as_ref().is_some_and(|it| it.has_blocks())
+        || exclusive_topology(request, partition).is_some()
+}
+
 /// Whether these nodes may run the job together.
 pub(super) fn are_close(request: &Request, partition: &InventoryPartition, positions: &[u32]) -> bool {
     match partition.topology.as_ref().filter(|it| it.is_strict && partition.is_divided && positions.len() > 1) {

@@ -243,7 +243,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted_words("TLSParameters", Options(words::TLS), "", in_use::TLS),
     acted("TLSType", Plugin("tls", &["none", "s2n"]), ""),
     acted("TmpFS", Text, "/tmp"),
-    acted_words("TopologyParam", Options(words::TOPOLOGY), "", &["BlockAsNodeRank", "SwitchAsNodeRank"]),
+    acted_words("TopologyParam", Options(words::TOPOLOGY), "", &["BlockAsNodeRank", "Dragonfly", "SwitchAsNodeRank", "TopoOptional"]),
     acted("TopologyPlugin", Plugin("topology", &["none", "default", "flat", "tree", "block", "3d_torus"]), "topology/none"),
     acted("TrackWCKey", Bool, "no"),
     acted("TreeWidth", Number(U16), "16"),

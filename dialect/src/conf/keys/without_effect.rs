@@ -67,8 +67,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("SlurmctldParameters=allow_user_triggers", Differs("SlurmUser may set triggers, and no other user")),
     ("SlurmctldParameters=max_powered_nodes", Differs("any number of nodes may be powered up")),
     ("SwitchType=cray_aries,hpe_slingshot", Differs("steps get no network id, so MPI between nodes fails where the fabric needs one")),
-    ("TopologyParam=Dragonfly", Differs("a job gets as few leaf switches as possible")),
-    ("TopologyParam=TopoOptional", Differs("every job needs one switch above all its nodes")),
 ];
 
 /// For a key, or for one of its words. The word may have a value.

@@ -58,7 +58,11 @@ pub const IMEX_CHANNELS: Word = word("SwitchParameters", "imex_channel_count", N
 #[rustfmt::skip]
 pub const BLOCK_AS_NODE_RANK: Word = word("TopologyParam", "BlockAsNodeRank", Flag, "", "The nodes of a job are ordered by their blocks.");
 #[rustfmt::skip]
-pub const SWITCH_AS_NODE_RANK: Word = word("TopologyParam", "SwitchAsNodeRank", Flag, "", "The nodes of a job are ordered by their leaf switches.");
+pub const DRAGONFLY: Word = word("TopologyParam", "Dragonfly", Flag, "", "A job that fits below no leaf switch is spread over many.");
+pub const TOPO_OPTIONAL: Word =
+    word("TopologyParam", "TopoOptional", Flag, "", "Only jobs with `--switches` follow a tree.");
+pub const SWITCH_AS_NODE_RANK: Word =
+    word("TopologyParam", "SwitchAsNodeRank", Flag, "", "The nodes of a job are ordered by their leaf switches.");
 #[rustfmt::skip]
 pub const USER_DOMAIN: Word = word("AuthAltParameters", "muster_user_domain", Text, "", "In these tokens, `NAME@DOMAIN` with this domain means the user `NAME`.");
 #[rustfmt::skip]
@@ -240,7 +244,9 @@ pub const ALL: &[Word] = &[
     word("TLSParameters", "slurmd_cert_file", Text, "slurmd_cert.pem", "The certificate of a node."),
     word("TLSParameters", "slurmd_cert_key_file", Text, "slurmd_cert_key.pem", "Its key."),
     BLOCK_AS_NODE_RANK,
+    DRAGONFLY,
     SWITCH_AS_NODE_RANK,
+    TOPO_OPTIONAL,
     word("X11Parameters", "home_xauthority", Flag, "", "The cookie of X11 is written to `~/.Xauthority`."),
 ];
 

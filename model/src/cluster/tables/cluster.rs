@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, OnceLock};
 
-use muster_dialect::conf::parameters::EXTRA_CONSTRAINTS;
+use muster_dialect::conf::parameters::{DRAGONFLY, EXTRA_CONSTRAINTS, TOPO_OPTIONAL};
 use muster_proto::durable::{
     AdoptionRow, ArrayMailRow, AutomationRow, ConfigRow, Counters, JoinTokenRow, MetaRow, PowerRule, ReplicaRow,
     TriggerRow, Trust, WorkRow,
@@ -248,6 +248,10 @@ impl Cluster {
         );
         if self.has(Feature::AwaitedNames) {
             inventory.awaited = Awaited::of(&config.conf);
+        }
+        if self.has(Feature::TreeParameters) {
+            inventory.are_trees_optional = config.conf.has_word(&TOPO_OPTIONAL);
+            inventory.is_dragonfly = config.conf.has_word(&DRAGONFLY);
         }
         inventory.helpers = self.feature_helpers().cloned();
         if self.has_extra_constraints() {

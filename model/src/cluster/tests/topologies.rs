@@ -1,7 +1,8 @@
 //! What apply checks of topologies, and the places of nodes.
 
-use muster_proto::durable::{Allocation, CommitPlan, Placement, Sharing, UpdateNode, command::Body};
+use muster_proto::durable::{Allocation, CommitPlan, JobSpec, Placement, Sharing, UpdateNode, command::Body};
 
+use super::updates::schedule;
 use crate::cluster::Outcome;
 use crate::cluster::testing::*;
 
@@ -70,4 +71,36 @@ fn a_node_moves_only_to_places_that_can_exist() {
     let sluid = scene.submit(on_nodes(2));
     assert_eq!(scene.place(sluid, &[(0, 1), (1, 1)]).unwrap_err(), MISFIT);
     assert_eq!(scene.place(sluid, &[(1, 1), (2, 1)]), Ok(()));
+}
+
+fn nodes_of(scene: &Scene, sluid: u64) -> Vec<u32> {
+    scene.job(sluid).live_attempt().unwrap().nodes.iter().map(|part| part.node).collect()
+}
+
+/// The nodes that a job gets in an idle cluster with this word of `TopologyParam`. `None`: it is refused.
+fn in_tree(word: &str, switches: &str, spec: JobSpec) -> Option<Vec<u32>> {
+    let mut scene = Scene::up_with(&format!("{CONF}TopologyParam={word}\n"));
+    scene.add_file("topology.yaml", &format!("- {{topology: t, tree: {{switches: [{switches}]}}}}"));
+    scene.raise_level();
+    let Outcome::Done(answer) = scene.try_submit(spec) else { return None };
+    schedule(&mut scene);
+    Some(nodes_of(&scene, answer.sluid))
+}
+
+#[test]
+fn an_optional_tree_holds_only_for_jobs_that_ask_for_switches() {
+    let apart = "{switch: a, nodes: 'n[1,3]'}, {switch: b, nodes: 'n[2,4]'}";
+    assert_eq!(in_tree("RouteTree", apart, on_nodes(3)), None);
+    assert_eq!(in_tree("TopoOptional", apart, on_nodes(3)), Some(vec![0, 1, 2]));
+    let close = changed(on_nodes(2), |it| it.request.options_mut().switches = 1);
+    assert_eq!(in_tree("TopoOptional", apart, close), Some(vec![0, 2]));
+}
+
+#[test]
+fn a_dragonfly_spreads_only_the_jobs_that_no_leaf_holds() {
+    let tree = "{switch: top, children: 'a,b,c'}, {switch: a, nodes: 'n[1-2]'}, \
+        {switch: b, nodes: n3}, {switch: c, nodes: n4}";
+    assert_eq!(in_tree("RouteTree", tree, on_nodes(3)), Some(vec![0, 1, 2]));
+    assert_eq!(in_tree("Dragonfly", tree, on_nodes(3)), Some(vec![0, 2, 3]));
+    assert_eq!(in_tree("Dragonfly", tree, on_nodes(2)), Some(vec![0, 1]));
 }
