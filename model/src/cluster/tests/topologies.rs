@@ -104,3 +104,14 @@ fn a_dragonfly_spreads_only_the_jobs_that_no_leaf_holds() {
     assert_eq!(in_tree("Dragonfly", tree, on_nodes(3)), Some(vec![0, 2, 3]));
     assert_eq!(in_tree("Dragonfly", tree, on_nodes(2)), Some(vec![0, 1]));
 }
+
+#[test]
+fn a_component_with_exclusive_topo_shares_its_block_with_no_other_one() {
+    let alone = || changed(batch(), |it| it.request.set_sharing(Sharing::Topo));
+    for (first, second, node) in [(batch(), batch(), 1), (alone(), batch(), 2), (batch(), alone(), 2)] {
+        let mut scene = scene();
+        let sluid = scene.submit_het(first, vec![second]).unwrap();
+        schedule(&mut scene);
+        assert_eq!([nodes_of(&scene, sluid), nodes_of(&scene, sluid + 1)], [[0], [node]]);
+    }
+}

@@ -10,7 +10,7 @@ use muster_dialect::state::Reason;
 use muster_proto::durable::Allocation;
 
 use super::Cycle;
-use crate::inventory::InventoryPartition;
+use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::{Denial, watts};
 use crate::resources::licenses::Licenses;
 use crate::sched::class_plan::{ClassPlan, Opening};
@@ -43,13 +43,21 @@ struct Choice<'a> {
 
 impl Choice<'_> {
     /// The same without these nodes. `least`: of a range of nodes it takes no more than it needs.
-    fn beside(&self, taken: &[u32], least: bool) -> Self {
+    fn beside(&self, taken: &[u32], least: bool, inventory: &Inventory) -> Self {
         let mut choice = self.clone();
         let request = &mut choice.prepared.request;
-        let excluded: BTreeSet<u32> = request.excluded.iter().chain(taken).copied().collect();
+        let excluded: BTreeSet<u32> =
+            request.excluded.iter().copied().chain(self.with_blocked(taken.to_vec(), inventory)).collect();
         request.excluded = excluded.into_iter().collect();
         request.want_nodes = if least { request.min_nodes } else { request.want_nodes };
         choice
+    }
+
+    /// Adds the other nodes of their leaves if the component has `--exclusive=topo`. It shares those with no other one.
+    fn with_blocked(&self, mut positions: Vec<u32>, inventory: &Inventory) -> Vec<u32> {
+        let blocked = self.prepared.request.blocked_around(positions.iter().copied(), inventory);
+        positions.extend(blocked);
+        positions
     }
 }
 
@@ -71,7 +79,8 @@ impl Cycle<'_> {
         let (scopes, key) = (self.scopes.clone(), (turn.class, turn.place.number));
         let choices = self.choices(&scopes, components).inspect_err(|_| _ = self.known.at_limit.insert(key))?;
         let is_new = !self.known.full.contains(&key);
-        let found = is_new.then(|| assign(&choices, |choices, before| self.find_beside(choices, before)));
+        let inventory = self.pool.inventory.clone();
+        let found = is_new.then(|| assign(&choices, &inventory, |choices, before| self.find_beside(choices, before)));
         let Some(mut found) = found.flatten() else {
             self.known.full.insert(key);
             *self.known.misfits.entry(turn.queue.class.user).or_default() +=
@@ -134,7 +143,7 @@ impl Cycle<'_> {
         let Found::Nodes(allocation) = self.pool.find_accepted(job, &place.demand, open, self.now_ms) else {
             return None;
         };
-        let positions = allocation.nodes.iter().filter_map(|part| self.inventory.position_of(part.node)).collect();
+        let positions = choice.with_blocked(self.inventory.positions_in(&allocation).collect(), &self.inventory);
         Some(((choice, allocation), positions))
     }
 
@@ -228,8 +237,9 @@ impl Cycle<'_> {
     /// Plans each component from the latest start of all on, until they agree or no work is left.
     fn common_start<'a>(&mut self, choices: &[Vec<Choice<'a>>]) -> Option<(Time, Vec<(Choice<'a>, Opening)>)> {
         let (mut start, mut parts) = (self.pool.now + 1, Vec::new());
+        let inventory = self.pool.inventory.clone();
         for _ in 0..COMMON_STARTS_MAX {
-            let assigned = assign(choices, |choices, _| {
+            let assigned = assign(choices, &inventory, |choices, _| {
                 let later = choices.into_iter().filter_map(|it| {
                     if self.known.het_work >= BEGUN_WORK_MAX {
                         return None;
@@ -238,6 +248,7 @@ impl Cycle<'_> {
                 });
                 let (opening, choice) = later.min_by_key(|(opening, _)| opening.start)?;
                 let positions = opening.nodes.iter().map(|(position, _)| *position).collect();
+                let positions = choice.with_blocked(positions, &inventory);
                 Some(((choice, opening), positions))
             });
             if assigned.is_none() && self.known.het_work >= BEGUN_WORK_MAX && !parts.is_empty() {
@@ -264,6 +275,7 @@ fn longest<'p, T>(parts: &'p [(Choice<'_>, T)]) -> &'p Prepared {
 /// It also gets the results so far.
 fn assign<'a, T>(
     components: &[Vec<Choice<'a>>],
+    inventory: &Inventory,
     mut find: impl FnMut(Vec<Choice<'a>>, &[(usize, T)]) -> Option<(T, Vec<u32>)>,
 ) -> Option<Vec<T>> {
     let mut order: Vec<usize> = (0..components.len()).collect();
@@ -271,7 +283,7 @@ fn assign<'a, T>(
     for tried in 0..ORDERS_MAX.min(components.len() + 1) {
         let (mut taken, mut found) = (Vec::new(), Vec::new());
         for at in &order {
-            let choices = components[*at].iter().map(|it| it.beside(&taken, tried >= 2)).collect();
+            let choices = components[*at].iter().map(|it| it.beside(&taken, tried >= 2, inventory)).collect();
             let Some((result, positions)) = find(choices, &found) else { break };
             taken.extend(positions);
             found.push((*at, result));
