@@ -15,6 +15,32 @@ impl Request {
     pub fn options_mut(&mut self) -> &mut PlacementOptions {
         self.placement_options.get_or_insert_default()
     }
+
+    /// `--core-spec`, which can be 0.
+    pub fn spec_cores(&self) -> Option<u32> {
+        (self.core_spec != 0 || self.options().zero_core_spec).then_some(self.core_spec)
+    }
+
+    /// Sets or removes `--core-spec`.
+    pub fn set_spec_cores(&mut self, cores: Option<u32>) {
+        self.core_spec = cores.unwrap_or(0);
+        if cores == Some(0) || self.options().zero_core_spec {
+            self.options_mut().zero_core_spec = cores == Some(0);
+        }
+    }
+
+    /// Whether it has `--core-spec` or `--thread-spec`.
+    pub fn has_spec_resources(&self) -> bool {
+        self.spec_cores().is_some() || self.options().thread_spec != 0
+    }
+
+    /// Removes `--thread-spec` and `--core-spec=0`.
+    pub fn clear_spec_options(&mut self) {
+        if let Some(options) = &mut self.placement_options {
+            options.thread_spec = 0;
+            options.zero_core_spec = false;
+        }
+    }
 }
 
 impl JobSpec {

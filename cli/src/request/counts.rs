@@ -19,12 +19,7 @@ impl Draft {
         let reporter = Reporter { verbosity: -i8::from(self.client.quiet), ..reporter };
         self.take_task_hosts()?;
         self.hints_without_effect().for_each(|hint| reporter.info(&format!("warning: {hint} has no effect")));
-        if self.is_given("thread-spec", Source::Default) {
-            reporter.error("Ignoring --thread-spec: only whole cores are set aside, with --core-spec");
-        }
-        if self.job.request.core_spec != 0 && !site.config.allows_core_spec() {
-            reporter.error("Ignoring -S since it's not allowed by configuration (AllowSpecResourcesUsage = No)");
-        }
+        self.check_spec_resources(site, reporter);
         if !self.client.gpus_per_node.is_empty() && gpu_count(&self.client.gres) != 0 {
             return Err(OptionError::Fatal("--gpus-per-node and --gres=gpu are mutually exclusive.".into()));
         }
@@ -47,6 +42,21 @@ impl Draft {
         let is_other = |item: &&str| !item.is_empty() && !item.starts_with("gres/gpu:") && !item.ends_with(":none");
         let others = value("tres-bind").split('+').filter(is_other);
         sharing.map(|flag| format!("--gres-flags={flag}")).chain(others.map(|item| format!("--tres-bind={item}")))
+    }
+
+    /// Says so if `--core-spec` or `--thread-spec` has no effect.
+    fn check_spec_resources(&mut self, site: &Site, reporter: Reporter) {
+        let request = &mut self.job.request;
+        if request.spec_cores().is_some() && request.options().thread_spec != 0 {
+            reporter.error("Ignoring --thread-spec: it and -S/--core-spec are mutually exclusive");
+            request.options_mut().thread_spec = 0;
+        }
+        if request.has_spec_resources() && !site.config.allows_core_spec() {
+            let option = if request.spec_cores().is_some() { "-S" } else { "--thread-spec" };
+            reporter.error(&format!(
+                "Ignoring {option} since it's not allowed by configuration (AllowSpecResourcesUsage = No)"
+            ));
+        }
     }
 
     /// Of `--cpus-per-task` and `--cpus-per-gpu`, a filter's wins, then one on the command line. A default loses.

@@ -36,6 +36,10 @@ impl Call<'_> {
             self.check_array_tasks(spec)?;
         }
         name_cpu_frequency(&mut job);
+        if !self.has(Feature::SpecResources) {
+            // Older releases ran such a job without these options, so an upgrade must not refuse it.
+            job.spec.iter_mut().chain(&mut job.components).for_each(|it| it.request.clear_spec_options());
+        }
         // Commands send it unasked, so it must not need a feature level.
         task_options(job.spec.iter_mut().chain(&mut job.components)).for_each(|it| it.requested_context.clear());
         if let Err(refusal) = self.admit_buffers(&mut job).await {

@@ -100,7 +100,10 @@ const JOB: &[Field<Job>] = &[
     letter('I', "Cores", "CORES_PER_SOCKET", |j| asked(j.spec.request.cores_per_socket))
         .or("*")
         .json("cores_per_socket", Optional),
-    letter('X', "CoreSpec", "CORE_SPEC", |j| asked(j.spec.request.core_spec)).json("core_spec", Number),
+    letter('X', "CoreSpec", "CORE_SPEC", |j| match j.spec.request.options().thread_spec {
+        0 => j.spec.request.spec_cores().map_or(Value::Absent, number),
+        threads => made(format!("{threads} Threads")),
+    }),
     name("CPUsPerTask", "CPUS_PER_TASK", |j| number(j.spec.request.cpus_per_task.max(1)))
         .json("cpus_per_task", Optional),
     name("cpus-per-task", "CPUS_PER_TASK", |j| number(j.spec.request.cpus_per_task.max(1))),
@@ -396,6 +399,7 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
     name("SuspendTime", "", |j| time(j.shown_attempt().map_or(0, suspend_time_ms)))
         .or("None")
         .json("suspend_time", Set),
+    name("ThreadSpec", "", |j| asked(j.spec.request.options().thread_spec)),
     name("HasNodes", "", |j| if j.shown_attempt().is_some() { Value::Text("".into()) } else { Value::Absent }),
     name("IsBatch", "", |j| if j.spec.kind() == JobKind::Batch { Value::Text("".into()) } else { Value::Absent }),
 ];

@@ -66,7 +66,11 @@ pub(crate) const FIELDS: &[Field<Job>] = &[
     key("step_id/job_id", Set, |j| number(j.row.job_id)).since(44),
     empty("step_id/step_het_component", Optional).since(44),
     key("step_id/step_id", Text, |_| text("entire")).since(44),
-    key("thread_spec", Number, |_| Value::Number(NO_THREAD_SPEC)),
+    key("core_spec", Number, |j| number(j.spec.request.core_spec)),
+    key("thread_spec", Number, |j| match j.spec.request.options().thread_spec {
+        0 => Value::Number(NO_THREAD_SPEC),
+        threads => number(threads),
+    }),
     key("time_minimum", Set, |j| number(j.spec.timing.time_min_s / 60)),
 ];
 

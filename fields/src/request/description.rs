@@ -22,7 +22,7 @@ const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_featu
     reserve_ports site_factor step_id tasks_per_board x11 x11_magic_cookie x11_target_host x11_target_port";
 /// Members that only tune, and have no effect.
 const WITHOUT_EFFECT: &str = "cpu_binding cpu_binding_flags memory_binding memory_binding_type memory_update_delay \
-    memory_update_margin profile thread_specification wait_all_nodes";
+    memory_update_margin profile wait_all_nodes";
 /// Muster takes each node for one board, and every board has a socket. So these members ask for nothing if they are 1.
 const MET_BY_ONE: [&str; 2] = ["minimum_boards_per_node", "minimum_sockets_per_board"];
 /// Words of `flags` that describe a job and ask for nothing. Clients copy them from a job that they have read.

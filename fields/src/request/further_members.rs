@@ -125,7 +125,7 @@ mod tests {
             "bbf extra-node-info gpu-bind gpus gpus-per-node gpus-per-socket gpus-per-task hint nodefile \
           ntasks-per-gpu tasks-per-node",
         ),
-        ("without effect on a batch job", "mem-bind mem-update profile stepmgr thread-spec wait-all-nodes"),
+        ("without effect on a batch job", "mem-bind mem-update profile stepmgr wait-all-nodes"),
         (
             "about the command, not the job",
             "get-user-env help ignore-pbs parsable quiet test-only usage verbose version wait",

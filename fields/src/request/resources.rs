@@ -19,7 +19,11 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('S', "core-spec", Required).about("n", "cores to set aside for the system"))
         .json("core_specification", JsonForm::Count)
         .variables(&["SBATCH_CORE_SPEC", "SALLOC_CORE_SPEC", "SLURM_CORE_SPEC"])
-        .parsed(|job, input| number(input.name, input.text()).map(|n| job.request.core_spec = n)),
+        .parsed(|job, input| number(input.name, input.text()).map(|n| job.request.set_spec_cores(Some(n)))),
+    option(ALL, Opt::long("thread-spec", Required).about("n", "threads to set aside for the system"))
+        .json("thread_specification", JsonForm::Count)
+        .variables(&["SBATCH_THREAD_SPEC", "SALLOC_THREAD_SPEC", "SLURM_THREAD_SPEC"])
+        .parsed(|job, input| number(input.name, input.text()).map(|n| job.request.options_mut().thread_spec = n)),
     option(ALL, Opt::long("cores-per-socket", Required).about("n", "only nodes with this many cores a socket"))
         .json("cores_per_socket", JsonForm::Count)
         .count(|job| &mut job.request.cores_per_socket)

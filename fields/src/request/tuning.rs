@@ -50,14 +50,6 @@ pub(super) const FIELDS: &[RequestField] = &[
             .met("the controllers manage all steps"),
     )
     .parsed(|_, _| Ok(())),
-    option(
-        ALL,
-        Opt::long("thread-spec", Required)
-            .about("n", "threads to set aside for the system")
-            .met("only whole cores are set aside, with --core-spec"),
-    )
-    .variables(&["SBATCH_THREAD_SPEC", "SALLOC_THREAD_SPEC", "SLURM_THREAD_SPEC"])
-    .parsed(|_, input| number(input.name, input.text()).map(drop)),
 ];
 
 /// `high`, `1200` or `memory=low,graphics=high`.

@@ -183,7 +183,9 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     row!("pn_min_memory", Float(NO_VAL64), Memory, |j| memory(&j.request), Setter::Number(set_any_memory)),
     row!("min_mem_per_node", Nil, Memory, |j| j.request.mem_per_node_mib.into(), Setter::Number(|j, n| set_memory(j, "mem", n))),
     row!("min_mem_per_cpu", Nil, Memory, |j| j.request.mem_per_cpu_mib.into(), Setter::Number(|j, n| set_memory(j, "mem-per-cpu", n))),
-    row!("core_spec", Nil, Unspecified, |j| count(j.request.core_spec), Setter::Number(|j, n| put(&mut j.request.core_spec, n.unwrap_or(0)))),
+    row!("core_spec", Nil, Unspecified, |j| j.request.spec_cores().map(u64::from).into(), Setter::Number(set_core_spec)),
+    row!("thread_spec", Nil, Unspecified, |j| count(j.request.options().thread_spec),
+        Setter::Number(|j, n| put(&mut j.request.options_mut().thread_spec, n.unwrap_or(0)))),
 
     read_only!("argc", Integer(0), |j| (arguments(j).count() as u64).into()),
     read_only!("argv", Nil, |j| list(arguments(j))),
@@ -194,13 +196,18 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     read_only!("network", Nil, |j| ScriptValue::text(&j.network)),
     read_only!("ntasks_per_core", Integer(NO_VAL16), |j| count(j.request.ntasks_per_core)),
     read_only!("req_context", Nil, |j| j.exec.task_options.as_ref().map_or(Nil, |it| ScriptValue::text(&it.requested_context))),
-    read_only!("batch_features", Nil), read_only!("clusters", Nil), read_only!("thread_spec", Nil),
+    read_only!("batch_features", Nil), read_only!("clusters", Nil),
     read_only!("boards_per_node", Integer(0)), read_only!("end_time", Integer(0)), read_only!("ntasks_per_board", Integer(0)),
     read_only!("sockets_per_board", Integer(0)), read_only!("max_cpus", Integer(NO_VAL)),
 ];
 
 fn put<T>(place: &mut T, value: impl TryInto<T>) -> Option<()> {
     value.try_into().ok().map(|value| *place = value)
+}
+
+fn set_core_spec(job: &mut JobSpec, cores: Option<u64>) -> Option<()> {
+    job.request.set_spec_cores(cores.map(u32::try_from).transpose().ok()?);
+    Some(())
 }
 
 /// `--gpus-per-task` implies one.

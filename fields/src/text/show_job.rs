@@ -34,7 +34,8 @@ NumNodes={NumNodes-range} NumCPUs={NumCPUs} NumTasks={NumTasks:N/A} CPUs/Task={C
 ReqB:S:C:T=0:0:{Cores}:{Threads}
 ReqTRES={ReqTRES:}
 AllocTRES={AllocTRES}
-Socks/Node={Sockets} NtasksPerN:B:S:C={NTPerNode}:0:{NTPerSocket:*}:{NTPerCore:*} CoreSpec={CoreSpec:*}
+Socks/Node={Sockets} NtasksPerN:B:S:C={NTPerNode}:0:{NTPerSocket:*}:{NTPerCore:*} \
+<ThreadSpec={ThreadSpec}|CoreSpec={CoreSpec:*}>
 +<{HasNodes}JOB_GRES={JobGres:(null)}>";
 
 /// Below the nodes of `--details`.

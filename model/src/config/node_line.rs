@@ -132,6 +132,7 @@ fn total(conf: &NodeConf) -> NodeTotal {
         threads_per_core: conf.threads_per_core,
         cores,
         skipped_cores: BitSet::default(),
+        system_cores: BitSet::default(),
         gpu_cores: BTreeMap::new(),
         cpus: conf.cpus,
         mem_mib: conf.real_memory_mib.saturating_sub(conf.mem_spec_limit_mib),

@@ -7,6 +7,7 @@ use crate::inventory::{Select, Unit};
 use crate::placement::cores::{CoreChoice, Order};
 use crate::placement::gres::{self, Preference};
 use crate::placement::request::ResourceRequest;
+use crate::placement::spec_cores;
 use crate::policy::core_limits::includes_gpu;
 use crate::policy::memory::Memory;
 use crate::resources::{BitSet, NodeFree, NodeTotal};
@@ -121,7 +122,7 @@ fn cores_max(request: &ResourceRequest, offer: FreeNode) -> Option<u32> {
         Memory::All => Some(cores),
         Memory::PerNode(mib) => (mib.max(gres_mib) <= memory).then_some(cores),
         Memory::PerCpu(mib) if request.whole => {
-            (mib.saturating_mul(u64::from(cores) * threads) <= memory).then_some(cores)
+            (mib.saturating_mul(cpus_on(request, total, cores).into()) <= memory).then_some(cores)
         }
         Memory::PerCpu(mib) => {
             let affordable = memory.checked_div(mib.saturating_mul(threads));
@@ -130,12 +131,11 @@ fn cores_max(request: &ResourceRequest, offer: FreeNode) -> Option<u32> {
     }
 }
 
-/// The number of cores without those of `--core-spec`, if no job uses the node. `CoreSpecCount` is a part of these.
+/// The number of cores for a job with whole nodes, if no job uses the node.
 fn whole_cores(request: &ResourceRequest, offer: FreeNode) -> Option<u32> {
     let total = offer.total;
     let all = offer.free.cores.len() == total.cores && total.cpus <= offer.cpus_left;
-    let built_in = total.sockets.saturating_mul(total.cores_per_socket).max(total.cores);
-    all.then(|| total.cores.min(built_in.saturating_sub(request.core_spec)))
+    all.then(|| spec_cores::count(request, total))
 }
 
 /// The number of [`usable_cores`], without a copy if possible.
@@ -167,6 +167,11 @@ fn socket_cores(total: &NodeTotal, socket: u32) -> impl Iterator<Item = u32> + C
 fn threads_used(request: &ResourceRequest, total: &NodeTotal) -> u32 {
     let has = total.cpus_per_core();
     if request.threads_per_core == 0 { has } else { request.threads_per_core.min(has) }
+}
+
+/// CPUs that the tasks can use on so many cores.
+fn cpus_on(request: &ResourceRequest, total: &NodeTotal, cores: u32) -> u32 {
+    cores.saturating_mul(threads_used(request, total)).min(spec_cores::cpus_max(request, total))
 }
 
 /// Cores that the CPUs of one task lie on.
@@ -203,7 +208,7 @@ fn tasks_on(request: &ResourceRequest, offer: FreeNode, cores: u32) -> u32 {
         return u32::MAX;
     }
     let threads = threads_used(request, offer.total);
-    let by_cpus = cores.saturating_mul(threads) / request.cpus_per_task;
+    let by_cpus = cpus_on(request, offer.total, cores) / request.cpus_per_task;
     let by_core = match request.tasks_per_core {
         1 => cores / task_cores(request, offer.total),
         most => cores.saturating_mul(most),
@@ -226,7 +231,7 @@ fn tasks_by_socket(request: &ResourceRequest, offer: FreeNode, threads: u32) -> 
 /// GPUs for which the cores and the memory suffice: `--cpus-per-gpu`, `--mem-per-gpu`.
 fn gpus_max(request: &ResourceRequest, offer: FreeNode, cores: u32) -> u64 {
     let memory = if offer.select.memory { offer.free.mem_mib } else { offer.total.mem_mib };
-    let by_cpus = cores.saturating_mul(threads_used(request, offer.total)).checked_div(request.cpus_per_gpu);
+    let by_cpus = cpus_on(request, offer.total, cores).checked_div(request.cpus_per_gpu);
     memory.checked_div(request.mem_per_gres_mib).unwrap_or(u64::MAX).min(by_cpus.map_or(u64::MAX, u64::from))
 }
 
@@ -252,17 +257,16 @@ pub(crate) fn allocate(
     let FreeNode { select, total, free, cpus_left, .. } = offer;
     let needed = cores_for(request, total, portion);
     let gres = take_gres(request, offer, portion, needed)?;
-    let cores = match (request.whole, request.core_spec) {
-        (true, 0) => whole_cores(request, offer).map(|_| total.core_set())?,
-        // The highest cores of all sockets stay free.
-        (true, _) => CoreChoice { free: &free.cores, per_socket: total.cores_per_socket, order: Order::Cyclic(1) }
-            .take(whole_cores(request, offer)?, &[], false)?,
-        (false, _) => choose_cores(request, offer, needed, &gres)?,
+    let cores = if request.whole {
+        spec_cores::choose(total, whole_cores(request, offer)?)?
+    } else {
+        choose_cores(request, offer, needed, &gres)?
     };
-    let held = if request.whole { total.cores } else { cores.len() }.saturating_mul(total.cpus_per_core());
+    let held =
+        if request.whole { total.cores.max(cores.len()) } else { cores.len() }.saturating_mul(total.cpus_per_core());
     let asked = cpus_for(request, portion).max(request.min_cpus).max(1);
     let cpus = if select.unit == Unit::Cpu && !request.whole { held.min(asked) } else { held };
-    let task_cpus = cpus.min(cores.len().saturating_mul(threads_used(request, total)));
+    let task_cpus = cpus.min(cpus_on(request, total, cores.len()));
     let mem_mib = memory_of(request, total, task_cpus, &gres);
     let available = if select.memory { free.mem_mib } else { total.mem_mib };
     if mem_mib > available || (held > cpus_left && !request.whole) {

@@ -4,6 +4,7 @@ pub mod feasible;
 mod feature_sets;
 pub mod features;
 pub mod request;
+mod spec_cores;
 
 pub(crate) mod blocks;
 pub(crate) mod capacity;

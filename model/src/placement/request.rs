@@ -52,7 +52,9 @@ pub(crate) struct ResourceRequest {
     /// 0: not requested.
     pub(crate) cpus_per_gpu: u32,
     /// Cores of each node that stay free for the system.
-    pub(crate) core_spec: u32,
+    pub(crate) core_spec: Option<u32>,
+    /// Threads of each node that stay free for the system, unless `core_spec` is set.
+    pub(crate) thread_spec: u32,
     /// Cores are not dealt over the sockets.
     pub(crate) block_cores: bool,
     pub(crate) gres_binding: GresBinding,
@@ -207,7 +209,8 @@ impl ResourceRequest {
                 0
             },
             cpus_per_gpu: options.cpus_per_gpu,
-            core_spec: request.core_spec,
+            core_spec: request.spec_cores(),
+            thread_spec: options.thread_spec,
             block_cores: cores::is_block(&request.distribution, inventory.select),
             gres_binding: options.gres_binding(),
             switches: if options.waits_for_switches { options.switches } else { 0 },

@@ -67,6 +67,7 @@ pub fn accepts(
         }
         seen.insert(position);
         let total = &inventory.node_type(position).total;
+        let share = &*without_system_cores(request, share, total);
         let now = nodes.now(share.node, rules, stay).filter(|_| rules.nodes.contains(&share.node));
         let now = now.ok_or(conflict(Conflict::Unusable))?;
         check_free(share, &now.free, inventory).map_err(conflict)?;
@@ -132,6 +133,20 @@ fn check_names(request: &Request, inventory: &Inventory, allocation: &Allocation
     } else {
         Err(Denial::AllocationNames)
     }
+}
+
+/// `--core-spec` may take the cores of the system. They are never counted as free, and such a job has the whole node.
+fn without_system_cores<'a>(
+    request: &Request,
+    share: &'a NodeAllocation,
+    total: &NodeTotal,
+) -> Cow<'a, NodeAllocation> {
+    if total.system_cores.is_empty() || request.spec_cores().is_none() {
+        return Cow::Borrowed(share);
+    }
+    let mut cores = BitSet::from_bytes(&share.cores);
+    cores.subtract(&total.system_cores);
+    Cow::Owned(NodeAllocation { cores: cores.to_bytes().into(), cpus: share.cpus.min(total.cpus), ..share.clone() })
 }
 
 fn check_free(share: &NodeAllocation, free: &NodeFree, inventory: &Inventory) -> Result<(), Conflict> {

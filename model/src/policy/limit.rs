@@ -96,7 +96,8 @@ impl Demand {
 
     /// Returns the CPUs that the job gets on the partition's smallest node, or `None` if it shares its nodes.
     fn cpus_of_whole_node(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Option<u64> {
-        if !takes_whole_nodes(&class.request, &partition.rules, inventory.select) || class.request.core_spec != 0 {
+        if !takes_whole_nodes(&class.request, &partition.rules, inventory.select) || class.request.has_spec_resources()
+        {
             return None;
         }
         Some(u64::from(partition.least_node.0.min(partition.rules.max_cpus_per_node.unwrap_or(u32::MAX))))

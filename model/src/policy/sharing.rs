@@ -12,7 +12,7 @@ pub fn takes_whole_nodes(request: &Request, rules: &Partition, select: Select) -
     request.sharing() == Sharing::Exclusive
         || rules.gives_whole_nodes()
         || select.unit == Unit::Node
-        || request.core_spec != 0
+        || request.has_spec_resources()
 }
 
 /// Whether only jobs of the same user may be on its nodes: `--exclusive=user`, `ExclusiveUser`.

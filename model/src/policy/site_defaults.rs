@@ -13,8 +13,9 @@ const SWITCH_WAIT_S: u64 = 300;
 
 /// `partition`: the first one that the job names.
 pub fn apply(request: &mut Request, config: &Config, partition: &Partition, topologies: &Topologies) {
-    if request.core_spec != 0 && !config.allows_core_spec() {
+    if request.has_spec_resources() && !config.allows_core_spec() {
         request.core_spec = 0;
+        request.clear_spec_options();
     }
     if let Some(options) = &mut request.placement_options {
         let most_s = config.scheduler_number("max_switch_wait").unwrap_or(SWITCH_WAIT_S);

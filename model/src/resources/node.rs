@@ -112,6 +112,8 @@ pub struct NodeTotal {
     pub cores: u32,
     /// Only in the resources for jobs: named cores that the system keeps. `cores` does not count them.
     pub skipped_cores: BitSet,
+    /// Only in the inventory: all cores that the system keeps. A job with a lower `--core-spec` gets some of them.
+    pub system_cores: BitSet,
     /// Only in the inventory: the cores of `RestrictedCoresPerGPU`, by the number of their GPU.
     pub gpu_cores: BTreeMap<u32, BitSet>,
     /// Processors as Slurm counts them (`CPUs=`): a core stands for `cpus / cores` of them.

@@ -58,7 +58,7 @@ impl Contender<'_> {
     pub(super) fn prefer_idle_cores(&self, pool: &Pool, trial: &Trial, allocation: &mut Allocation) {
         let request = &self.prepared.request;
         let is_bound = request.tasks_per_socket != u32::MAX || request.gres_binding == GresBinding::Enforced;
-        if request.select.unit == Unit::Socket || is_bound {
+        if request.select.unit == Unit::Socket || is_bound || request.core_spec.is_some() {
             return;
         }
         for part in &mut allocation.nodes {

@@ -45,12 +45,12 @@ pub(super) const COMPONENTS: &[Component] = &[
         "job_desc_msg",
         "A new job, or a change of one. A batch job needs `script`, `current_working_directory` and `environment` \
          (NAME=VALUE). `argv` begins with the script's name. `maximum_cpus`, `profile`, `wait_all_nodes`, \
-         `thread_specification`, `cpu_binding…`, `memory_binding…` and `memory_update_…` have no effect. A member of slurmrestd that is missing here is refused by name.",
+         `cpu_binding…`, `memory_binding…` and `memory_update_…` have no effect. A member of slurmrestd that is missing here is refused by name.",
         "array,clusters,current_working_directory,group_id,kill_warning_signal,script,tres_freq,user_id:text \
          argv,environment:string_array flags,kill_warning_flags,mail_type,profile,shared:words \
          kill_on_node_fail,requeue,wait_all_nodes:flag \
          container,cpu_binding,cpus_per_tres,memory_binding,memory_per_tres,tres_bind:text spank_environment:string_array \
-         cpu_binding_flags,memory_binding_type:words delay_boot,thread_specification,wait_for_switch:int \
+         cpu_binding_flags,memory_binding_type:words delay_boot,wait_for_switch:int \
          distribution_plane_size:uint16 required_switches:uint32 \
          rlimits/as,rlimits/core,rlimits/cpu,rlimits/data,rlimits/fsize,rlimits/memlock,rlimits/nofile,rlimits/nproc,rlimits/rss,rlimits/stack:uint64 \
          maximum_cpus,maximum_nodes,minimum_boards_per_node,minimum_cpus,minimum_nodes,minimum_sockets_per_board:int \

@@ -227,6 +227,9 @@ impl Cluster {
             if self.has(Feature::AwaitedDevices) && node.awaits_devices() {
                 total = node.line.with_configured_devices(total);
             }
+            if self.has(Feature::SpecResources) && node.line.spec_cores != 0 {
+                total.system_cores = (0..node.total().cores).filter(|core| !total.has_core(*core)).collect();
+            }
             if self.has(Feature::CoreLimits) && node.line.restricted_cores_per_gpu != 0 {
                 total.restrict_cores(node.line.restricted_cores_per_gpu);
             }

@@ -93,3 +93,25 @@ fn a_restricted_core_goes_only_with_its_gpu() {
     let plain = scene.submit(batch());
     assert!(scene.place(plain, &[(0, 0b10)]).is_err(), "apply refuses the core too");
 }
+
+#[test]
+fn core_spec_replaces_that_of_the_node_if_the_site_allows_it() {
+    let forbidden = conf("CoreSpecCount=2", "");
+    let allowed = format!("{forbidden}AllowSpecResourcesUsage=yes\n");
+    let with = |mut scene: Scene, count: u32| cores(&mut scene, "p", |it| it.set_spec_cores(Some(count)));
+    assert_eq!([0, 1, 2, 3].map(|count| with(site(&allowed), count)), ["0-3", "0-2", "0-1", "0"]);
+    assert_eq!(with(Scene::up_with(&allowed), 1), "0-1");
+    assert_eq!(with(site(&forbidden), 0), "0");
+}
+
+#[test]
+fn the_threads_of_thread_spec_are_charged_and_not_used() {
+    let forbidden = conf("", "").replace("CoresPerSocket=2 ThreadsPerCore=1", "CoresPerSocket=1 ThreadsPerCore=2");
+    let allowed = format!("{forbidden}AllowSpecResourcesUsage=yes\n");
+    let with = |conf: &str, count: u32| {
+        let share = start(&mut site(conf), "p", |it| it.options_mut().thread_spec = count);
+        share.map(|it| (it.cpus, it.task_cpus(), it.mem_mib))
+    };
+    assert_eq!([1, 2, 4].map(|count| with(&allowed, count)), [Ok((4, 3, 300)), Ok((4, 2, 200)), Err("refused")]);
+    assert_eq!(with(&forbidden, 1), Ok((2, 2, 200)));
+}
