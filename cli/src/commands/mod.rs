@@ -12,6 +12,7 @@ mod scontrol;
 mod scrontab;
 mod sdiag;
 mod seff;
+mod sgather;
 mod sinfo;
 mod sprio;
 mod squeue;
@@ -48,6 +49,7 @@ const VERBS: &[(&str, Verb)] = &[
     ("scrontab", scrontab::run),
     ("sdiag", sdiag::run),
     ("seff", seff::run),
+    ("sgather", sgather::run),
     ("sinfo", sinfo::run),
     ("sprio", sprio::run),
     ("squeue", squeue::run),

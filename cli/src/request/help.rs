@@ -16,7 +16,7 @@ fn operands(command: &str) -> &'static str {
         "srun" => "COMMAND [ARGS...]",
         "salloc" => "[COMMAND [ARGS...]]",
         "scancel" => "[JOB_ID[_ARRAY_ID][.STEP_ID]...]",
-        "sbcast" => "SOURCE DEST",
+        "sbcast" | "sgather" => "SOURCE DEST",
         "sattach" => "JOB_ID.STEP_ID",
         "seff" => "JOB_ID[_ARRAY_ID]",
         "swait" => "[JOB_ID[_ARRAY_ID]]",

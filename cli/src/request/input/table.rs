@@ -1,4 +1,4 @@
-//! The option that each variable of scancel and sbcast sets (ENVIRONMENT in the commands' manuals).
+//! The option that each variable of scancel, sbcast and sgather sets (ENVIRONMENT in the commands' manuals).
 
 /// How the variable's value is taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -22,6 +22,7 @@ pub(super) fn of(command: &str) -> &'static [Row] {
     match command {
         "scancel" => SCANCEL,
         "sbcast" => SBCAST,
+        "sgather" => SGATHER,
         _ => &[],
     }
 }
@@ -53,4 +54,13 @@ const SBCAST: &[Row] = &[
     ("SBCAST_SEND_LIBS", "send-libs", OptionalValue),
     ("SBCAST_SIZE", "size", Value),
     ("SBCAST_TIMEOUT", "timeout", Value),
+];
+
+const SGATHER: &[Row] = &[
+    ("SGATHER_COMPRESS", "compress", Flag),
+    ("SGATHER_FANOUT", "fanout", Value),
+    ("SGATHER_FORCE", "force", Flag),
+    ("SGATHER_KEEP", "keep", Flag),
+    ("SGATHER_PRESERVE", "preserve", Flag),
+    ("SGATHER_RECURSIVE", "recursive", Flag),
 ];

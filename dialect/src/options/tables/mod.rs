@@ -9,6 +9,7 @@ mod scontrol;
 mod scrontab;
 mod sdiag;
 mod seff;
+mod sgather;
 mod sinfo;
 mod sprio;
 mod squeue;
@@ -27,6 +28,7 @@ pub use scontrol::SCONTROL;
 pub use scrontab::SCRONTAB;
 pub use sdiag::SDIAG;
 pub use seff::SEFF;
+pub use sgather::SGATHER;
 pub use sinfo::SINFO;
 pub use sprio::SPRIO;
 pub use squeue::SQUEUE;
@@ -40,6 +42,6 @@ use super::Table;
 
 /// Every table but those of sbatch, salloc and srun, which `muster_fields` has.
 pub const OTHERS: &[Table] = &[
-    SACCT, SACCTMGR, SATTACH, SBCAST, SCANCEL, SCONTROL, SCRONTAB, SDIAG, SEFF, SINFO, SPRIO, SQUEUE, SREPORT, SSHARE,
-    SSTAT, STRIGGER, SWAIT,
+    SACCT, SACCTMGR, SATTACH, SBCAST, SCANCEL, SCONTROL, SCRONTAB, SDIAG, SEFF, SGATHER, SINFO, SPRIO, SQUEUE, SREPORT,
+    SSHARE, SSTAT, STRIGGER, SWAIT,
 ];

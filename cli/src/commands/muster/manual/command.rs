@@ -25,6 +25,7 @@ const SUMMARIES: &[(&str, &str)] = &[
     ("scrontab", "edit the table of a user's periodic jobs"),
     ("sdiag", "show statistics of the scheduler"),
     ("seff", "show what a job has used of what it requested"),
+    ("sgather", "move a file from each node of a job to this host"),
     ("sinfo", "show nodes and partitions"),
     ("sprio", "show the parts of the priorities of jobs"),
     ("squeue", "show jobs in the queue"),
