@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use crate::durable::{JobSpec, NodeAllocation, PlacementOptions, Request, StepSizing, StepSpec};
+use crate::durable::{Attempt, JobSpec, NodeAllocation, PlacementOptions, Request, StepSizing, StepSpec};
 
 impl Request {
     /// Its rare options; all are zero if it has none.
@@ -68,6 +68,13 @@ impl StepSpec {
     /// All zero if it has none.
     pub fn sizing(&self) -> StepSizing {
         self.sizing.as_deref().copied().unwrap_or_default()
+    }
+}
+
+impl Attempt {
+    /// The index of the node that runs the batch script: the one that `--batch` has chosen, or else the first.
+    pub fn script_node(&self) -> Option<u32> {
+        self.batch_node.or(self.nodes.first().map(|part| part.node))
     }
 }
 

@@ -123,10 +123,10 @@ fn show_default_memory(request: &mut Request, default: MemorySetting) {
 }
 
 fn batch_host(nodes: &Nodes, job: &Job, attempt: Option<&Attempt>) -> String {
-    let first = attempt
+    let node = attempt
         .filter(|_| job.kind() == JobKind::Batch || job.is_external())
-        .and_then(|it| allocation::allocations(it).next());
-    first.map(|share| allocation::name(nodes, job, share.node).to_owned()).unwrap_or_default()
+        .and_then(|it| it.batch_node.or(allocation::allocations(it).next().map(|share| share.node)));
+    node.map(|node| allocation::name(nodes, job, node).to_owned()).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -151,7 +151,7 @@ slurm_errors! {
     ESLURM_INVALID_CORE_CNT = 2111 "Core count for reservation node list is not consistent!",
     ESLURM_X11_NOT_AVAIL = 2112 "X11 forwarding not available",
     ESLURM_GROUP_ID_MISSING = 2113 "Invalid group id",
-    ESLURM_BATCH_CONSTRAINT = 2114 "Job --batch option is invalid or not a subset of --constraints",
+    ESLURM_BATCH_CONSTRAINT = 2114 "Job --batch option is invalid or not a subset of --constraint",
     ESLURM_INVALID_TRES = 2115 "Invalid Trackable RESource (TRES) specification",
     ESLURM_INVALID_TRES_BILLING_WEIGHTS = 2116 "Invalid TRESBillingWeights specification",
     ESLURM_INVALID_JOB_DEFAULTS = 2117 "Invalid JobDefaults specification",

@@ -400,6 +400,7 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
         .or("None")
         .json("suspend_time", Set),
     name("ThreadSpec", "", |j| asked(j.spec.request.options().thread_spec)),
+    name("BatchFeatures", "", |j| text(&j.spec.request.options().batch_features)),
     name("HasNodes", "", |j| if j.shown_attempt().is_some() { Value::Text("".into()) } else { Value::Absent }),
     name("IsBatch", "", |j| if j.spec.kind() == JobKind::Batch { Value::Text("".into()) } else { Value::Absent }),
 ];

@@ -29,7 +29,7 @@ pub(crate) const FIELDS: &[Field<Job>] = &[
     key("array_job_id", Set, |j| number(j.row.array_job_id)),
     key("array_task_id", Optional, |j| j.row.array_task.map_or(Value::Absent, number)),
     key("array_task_string", Text, pending_tasks),
-    empty("batch_features", Text),
+    key("batch_features", Text, |j| text(&j.spec.request.options().batch_features)),
     key("billable_tres", Optional, |j| if j.is_placed() { number(j.info.billing) } else { Value::Absent }),
     key("cpu_frequency_governor", Optional, |j| frequency(j, FrequencyPart::Governor)),
     key("cpu_frequency_maximum", Optional, |j| frequency(j, FrequencyPart::Max)),

@@ -17,7 +17,7 @@ use super::table::{by_json_key, by_option};
 use crate::note::Problem;
 
 /// Members that Slurm has and Muster does not. A job that needs one is refused.
-const UNSUPPORTED: &str = "allocation_node_list allocation_node_port batch_features cluster_constraint \
+const UNSUPPORTED: &str = "allocation_node_list allocation_node_port cluster_constraint \
     container_id container_type crontab end_time hetjob_group immediate job_id \
     reserve_ports site_factor step_id tasks_per_board x11 x11_magic_cookie x11_target_host x11_target_port";
 /// Members that only tune, and have no effect.

@@ -132,7 +132,7 @@ mod tests {
         ),
         (
             "refused by sbatch too, or needs another cluster",
-            "autocomplete batch cluster cluster-constraint clusters container-id \
+            "autocomplete cluster cluster-constraint clusters container-id \
           container-type kv layout max-pids power relay-io resources resv-ports x11",
         ),
     ];

@@ -10,11 +10,15 @@ use muster_dialect::options::Takes::{No, Optional, Required};
 use muster_dialect::time::parse_seconds;
 use muster_proto::durable::{JobField, JobSpec, PlacementOptions, Sharing, UpdateJob};
 
-use super::field::{ALL, Input, RequestField, option, put};
+use super::field::{ALL, BATCH, Input, RequestField, option, put};
 use super::json_form::JsonForm;
 use super::option_error::{OptionError, count, number};
 
 pub(super) const FIELDS: &[RequestField] = &[
+    option(BATCH, Opt::long("batch", Required).about("list", "features that the node of the batch script must have"))
+        .json("batch_features", JsonForm::Text)
+        .variables(&["SBATCH_BATCH"])
+        .text(|job| &mut job.request.options_mut().batch_features),
     option(ALL, Opt::short('C', "constraint", Required).about("list", "features that the nodes must have"))
         .json("constraints", JsonForm::Text)
         .variables(&["SBATCH_CONSTRAINT", "SALLOC_CONSTRAINT", "SLURM_CONSTRAINT"])

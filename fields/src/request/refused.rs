@@ -3,7 +3,7 @@
 use muster_dialect::options::Takes::{No, Optional, Required};
 use muster_dialect::options::{Opt, Takes};
 
-use super::field::{ALL, ALLOC, BATCH, RUN, RequestField, option};
+use super::field::{ALL, ALLOC, RUN, RequestField, option};
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(
@@ -12,13 +12,6 @@ pub(super) const FIELDS: &[RequestField] = &[
             .about("word", "completions for a shell")
             .refused("`muster manuals` writes completions for shells"),
     ),
-    option(
-        BATCH,
-        Opt::long("batch", Required)
-            .about("list", "features that the node of the batch script must have")
-            .refused("the script runs on the first node of the job"),
-    )
-    .variables(&["SBATCH_BATCH"]),
     option(
         ALL,
         Opt::long("cluster-constraint", Required)

@@ -113,6 +113,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     text!("std_err", StdErr, |j| path(j, &j.exec.std_err), |j, it| put(&mut j.exec.std_err, it)),
     text!("std_out", StdOut, |j| path(j, &j.exec.std_out), |j, it| put(&mut j.exec.std_out, it)),
     text!("std_in", StdIn, |j| path(j, &j.exec.std_in).or(&is_batch(j).then_some("/dev/null").into()), |j, it| put(&mut j.exec.std_in, it)),
+    text!("batch_features", Unspecified, |j| ScriptValue::text(&j.request.options().batch_features), |j, it| by_row(j, "batch", it)),
     text!("prefer", Prefer, |j| ScriptValue::text(&j.request.options().prefer), |j, it| by_row(j, "prefer", it)),
     text!("dependency", Dependency, |j| ScriptValue::text(&j.dependency_text), set_dependency),
     text!("array_inx", Unspecified, array, set_array),
@@ -196,7 +197,7 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     read_only!("network", Nil, |j| ScriptValue::text(&j.network)),
     read_only!("ntasks_per_core", Integer(NO_VAL16), |j| count(j.request.ntasks_per_core)),
     read_only!("req_context", Nil, |j| j.exec.task_options.as_ref().map_or(Nil, |it| ScriptValue::text(&it.requested_context))),
-    read_only!("batch_features", Nil), read_only!("clusters", Nil),
+    read_only!("clusters", Nil),
     read_only!("boards_per_node", Integer(0)), read_only!("end_time", Integer(0)), read_only!("ntasks_per_board", Integer(0)),
     read_only!("sockets_per_board", Integer(0)), read_only!("max_cpus", Integer(NO_VAL)),
 ];

@@ -29,7 +29,7 @@ SuspendTime={SuspendTime} SecsPreSuspend={SecsPreSuspend} LastSchedEval={LastSch
 Partition={Partition} AllocNode:Sid={AllocNodes}:{AllocSID}
 ReqNodeList={ReqNodes:(null)} ExcNodeList={ExcNodes:(null)}
 NodeList={NodeList}< SchedNodeList={SchedNodes}>
-<BatchHost={BatchHost}>
+<BatchFeatures={BatchFeatures} BatchHost={BatchHost}|BatchFeatures={BatchFeatures}|BatchHost={BatchHost}>
 NumNodes={NumNodes-range} NumCPUs={NumCPUs} NumTasks={NumTasks:N/A} CPUs/Task={CPUsPerTask} \
 ReqB:S:C:T=0:0:{Cores}:{Threads}
 ReqTRES={ReqTRES:}

@@ -76,6 +76,7 @@ const JOB: &[Bound<JobSpec>] = &[
     bound!("mail address", WORD_BYTES_MAX, SHOWN, |job| job.notify.mail_user.len()),
     bound!("constraint", PATH_BYTES_MAX, EXPRESSION, |job| job.request.features.len()),
     bound!("preferred features", PATH_BYTES_MAX, EXPRESSION, |job| job.request.options().prefer.len()),
+    bound!("batch features", WORD_BYTES_MAX, EXPRESSION, |job| job.request.options().batch_features.len()),
     bound!("distribution", NOTE_BYTES_MAX, "-m arbitrary lists the tasks", |job| job.request.distribution.len()),
     bound!("list of node counts", muster_dialect::hostlist::NODE_COUNTS_MAX, "each job keeps it", |job| job
         .request

@@ -155,6 +155,7 @@ features! {
     CoreLimits = 12, "`MaxCPUsPerSocket` and `RestrictedCoresPerGPU` act.";
     TreeParameters = 12, "`TopoOptional` and `Dragonfly` act.";
     SpecResources = 12, "Jobs can have `--thread-spec`, and `--core-spec` can take the cores that a node keeps for the system.";
+    BatchFeatures = 12, "`sbatch --batch` chooses the node of the script.";
     TasksShareLast = 12, "With `--overcommit` or `--ntasks-per-core`, a step fills all its nodes before tasks share a CPU or core.";
     ExtensionIncludes = 12, "`helpers.conf` and `job_container.conf` may have `Include`.";
     NamespaceYaml = 12, "`namespace.yaml` acts.";

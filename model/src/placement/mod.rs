@@ -6,6 +6,7 @@ pub mod features;
 pub mod request;
 mod spec_cores;
 
+pub(crate) mod batch_node;
 pub(crate) mod blocks;
 pub(crate) mod capacity;
 pub(crate) mod choice;

@@ -26,14 +26,18 @@ impl Cluster {
 
     pub(crate) fn stop_waiting(&mut self) {
         self.meta.adoption.iter_mut().for_each(|adoption| adoption.waits = false);
-        // Without its first node, a job has no script that could end it.
-        let lacks_first_node = |sluid: u64, attempt: u32, nodes: &str| {
+        // Without its first node, or the one that `--batch` has chosen, a job has no script that could end it.
+        let lacks_script_node = |sluid: u64, attempt: u32, nodes: &str| {
             let first = hostlist::parse(nodes).ok().and_then(|names| self.nodes.by_name(names.first()?));
             let live = self.placed(sluid).filter(|(_, live)| live.number == attempt);
-            live.is_some_and(|(_, live)| live.nodes.iter().all(|part| Some(part.node) != first.map(|it| it.index())))
+            let Some((job, live)) = live else { return false };
+            if job.runs_script() && !job.request().options().batch_features.is_empty() {
+                return live.batch_node.is_none();
+            }
+            live.nodes.iter().all(|part| Some(part.node) != first.map(|it| it.index()))
         };
         let adopted = self.adoptions.iter().filter(|row| row.outcome() == Outcome::Adopted);
-        let headless = adopted.filter(|row| lacks_first_node(row.sluid, row.attempt, &row.nodes));
+        let headless = adopted.filter(|row| lacks_script_node(row.sluid, row.attempt, &row.nodes));
         for sluid in headless.map(|row| row.sluid).collect::<Vec<_>>() {
             self.end_work(sluid, Ending::of(EndCause::NodeFail));
         }

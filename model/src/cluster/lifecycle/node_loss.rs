@@ -53,8 +53,8 @@ impl Cluster {
         if has_returned(attempt, index) {
             return;
         }
-        let is_first = attempt.nodes.first().is_some_and(|part| part.node == index);
-        if job.spec().no_kill && !is_first && attempt.start_ms != 0 {
+        let has_script = attempt.script_node() == Some(index);
+        if job.spec().no_kill && !has_script && attempt.start_ms != 0 {
             let allocated = attempt.allocation.iter().flat_map(|allocation| &allocation.nodes);
             return self.shrink_to(&job, &allocated.map(|share| share.node).filter(|node| *node != index).collect());
         }

@@ -23,7 +23,7 @@ impl Job {
         first..first.saturating_add(self.row.het_size.max(1).into())
     }
 
-    /// Whether a batch script runs on its first node.
+    /// Whether a batch script runs on one of its nodes.
     pub(crate) fn runs_script(&self) -> bool {
         self.kind() == JobKind::Batch && self.row.het_offset == 0
     }

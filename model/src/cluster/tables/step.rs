@@ -215,7 +215,7 @@ impl Steps {
     }
 }
 
-/// The step of a batch script, on the first node of its attempt.
+/// The step of a batch script, on this node of its attempt.
 pub(crate) fn batch_step(allocation: &NodeAllocation) -> (StepSpec, StepNode) {
     let spec = StepSpec { step_id: StepId::BATCH.0, name: "batch".to_owned(), ntasks: 1, ..StepSpec::default() };
     (spec, one_task_on(allocation))

@@ -189,6 +189,23 @@ fn tasks_that_run_leave_their_array() {
 }
 
 #[test]
+fn a_job_with_batch_features_goes_on_if_any_node_reports_its_script() {
+    for (has_script, state) in [(true, "RUNNING"), (false, "COMPLETING")] {
+        let mut scene = Scene::up();
+        scene.raise_level();
+        let sluid = restore(&mut scene);
+        let mut attempt = found(sluid, 50, "n[1,3]", 1);
+        attempt.spec.as_mut().unwrap().request.options_mut().batch_features = "slow".into();
+        report(&mut scene, 0, vec![NodeAttempt { steps: Vec::new(), ..attempt.clone() }]);
+        if has_script {
+            report(&mut scene, 2, vec![attempt]);
+        }
+        scene.client(0, Body::EndAdoption(EndAdoption { why: "gone".to_owned() }));
+        assert_eq!(scene.long_state(sluid), state);
+    }
+}
+
+#[test]
 fn a_job_whose_first_node_never_reports_ends() {
     let mut scene = Scene::up();
     let sluid = restore(&mut scene);

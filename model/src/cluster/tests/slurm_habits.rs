@@ -154,3 +154,26 @@ fn enforce_binding_is_the_default_of_jobs_with_gpus_if_the_site_says_so() {
         assert_eq!(scene.job(sluid).request().options().gres_binding(), expected);
     }
 }
+
+#[test]
+fn the_script_runs_on_a_node_with_its_features_and_the_job_depends_on_that_node() {
+    let with = |features: &str| {
+        changed(on_nodes(3), |spec| {
+            spec.no_kill = true;
+            spec.request.features = "fast|slow".into();
+            spec.request.options_mut().batch_features = features.into();
+        })
+    };
+    assert!(!is_accepted(&mut site(CONF), with("slow&other")));
+    for (features, node, other) in [("", 0, 2), ("slow", 2, 0), ("other|slow", 2, 0), ("fast&slow", 0, 2)] {
+        let mut scene = site(CONF);
+        let sluid = scene.submit(with(features));
+        schedule(&mut scene);
+        scene.prepare_all();
+        assert_eq!(scene.job(sluid).live_attempt().unwrap().script_node(), Some(node));
+        scene.lose(other);
+        assert_eq!(scene.long_state(sluid), "RUNNING");
+        scene.lose(node);
+        assert_ne!(scene.long_state(sluid), "RUNNING");
+    }
+}

@@ -87,7 +87,7 @@ mod tests {
             page.contains(".TP\n\\fB\\-A\\fR, \\fB\\-\\-account\\fR=\\fIname\\fR\ncharge the job to this account\n")
         );
         let (built, refused) = page.split_once(".SH NOT SUPPORTED").unwrap();
-        assert!(refused.contains("\\-\\-batch") && !built.contains("\\-\\-batch"));
+        assert!(refused.contains("\\-\\-layout") && !built.contains("\\-\\-layout"));
         assert!(Command::all().iter().all(|command| !command.summary.is_empty()));
     }
 

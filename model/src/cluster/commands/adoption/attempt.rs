@@ -61,6 +61,7 @@ impl Cluster {
         let start_ms = found.start_ms.clamp(1, self.now_ms().max(1));
         let attempt = Attempt {
             number: found.attempt,
+            batch_node: reported_batch_node(node, found, spec),
             nodes: vec![self.running_part(node)],
             placed_ms: start_ms,
             start_ms,
@@ -98,10 +99,12 @@ impl Cluster {
         allocation.nodes.insert(at, share);
         let (part, billing) = (self.running_part(node), self.billing(found.sluid, &allocation));
         let names = self.nodes.transient_names(&allocation);
+        let batch_node = attempt.batch_node.or(reported_batch_node(node, found, job.spec()));
         self.edit_job(found.sluid, |row| {
             let Some(attempt) = row.attempts.last_mut() else { return };
             attempt.nodes.insert(at, part);
             attempt.node_names.extend(names);
+            attempt.batch_node = batch_node;
             (attempt.allocation, attempt.billing) = (Some(allocation), billing);
         });
         Ok(())
@@ -116,7 +119,8 @@ impl Cluster {
     /// The resources of the attempt, always on the node that reports. They must be free there (P4).
     fn share_of(&self, node: u32, found: &NodeAttempt, spec: &JobSpec) -> Result<NodeAllocation, &'static str> {
         let is_first = self.is_first_node(node, found).ok_or("the node is not one of the job's")?;
-        if is_first && spec.kind() == JobKind::Batch && !has_batch_step(found) {
+        let needs_script = is_first && spec.request.options().batch_features.is_empty();
+        if needs_script && spec.kind() == JobKind::Batch && !has_batch_step(found) {
             return Err("its script has not started");
         }
         let mut share = NodeAllocation { node, ..found.allocation.clone().ok_or("it has not begun")? };
@@ -178,4 +182,9 @@ impl Cluster {
             self.suspend(found.sluid, if has_turns { Suspension::Turn } else { Suspension::Operator });
         }
     }
+}
+
+/// With `--batch`, any node of the job may be the one that reports the script.
+fn reported_batch_node(node: u32, found: &NodeAttempt, spec: &JobSpec) -> Option<u32> {
+    (!spec.request.options().batch_features.is_empty() && has_batch_step(found)).then_some(node)
 }

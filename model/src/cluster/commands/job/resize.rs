@@ -26,13 +26,15 @@ impl Cluster {
         let running = attempt.nodes.iter().filter(|part| part.phase() == NodePhase::Running).map(|part| part.node);
         let (request, inventory) = (&changes.spec.request, self.inventory());
         if !changes.has(JobField::RequiredNodes) {
-            let kept: BTreeSet<u32> = running.take(request.min_nodes as usize).collect();
+            let others = running.filter(|node| Some(*node) != attempt.batch_node);
+            let kept: BTreeSet<u32> =
+                attempt.batch_node.into_iter().chain(others).take(request.min_nodes as usize).collect();
             let is_enough = kept.len() >= request.min_nodes.max(1) as usize;
             return if is_enough { Ok(kept) } else { Err(errno::ESLURM_NOT_SUPPORTED.into()) };
         }
         let named = inventory.known_positions_of(&request.required_nodes);
         let kept: BTreeSet<u32> = named.iter().map(|position| inventory.node(*position).index).collect();
-        let has_script = !job.runs_script() || attempt.nodes.first().is_some_and(|part| kept.contains(&part.node));
+        let has_script = !job.runs_script() || attempt.script_node().is_some_and(|node| kept.contains(&node));
         let is_valid = has_script && !kept.is_empty() && kept.is_subset(&running.collect());
         if is_valid { Ok(kept) } else { Err(errno::ESLURM_INVALID_NODE_NAME.into()) }
     }

@@ -20,6 +20,7 @@ use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::specs::InternedSpec;
 use crate::config::Partition;
+use crate::placement::batch_node;
 use crate::placement::feasible::{check_names, feasible};
 use crate::policy::topology::check_segments;
 use crate::policy::{Denial, Readiness, deadline, site_defaults};
@@ -130,6 +131,9 @@ impl Cluster {
             request.ntasks = request.min_nodes.saturating_mul(request.ntasks_per_node.max(1));
         }
         self.canonicalise(request)?;
+        if self.has(Feature::BatchFeatures) && !batch_node::is_valid(request) {
+            return Err(errno::ESLURM_BATCH_CONSTRAINT.into());
+        }
         if spec.timing.deadline_ms != 0 && spec.timing.deadline_ms <= self.now_ms() {
             return Err(errno::ESLURM_INVALID_TIME_LIMIT.into());
         }

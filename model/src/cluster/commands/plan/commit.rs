@@ -13,6 +13,7 @@ use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
+use crate::placement::batch_node;
 use crate::policy::cores::{Newcomer, core_mates};
 use crate::policy::limit::Demand;
 use crate::policy::reserved::{Stay, open_licenses};
@@ -142,7 +143,11 @@ impl Cluster {
         self.rank_nodes(&mut allocation);
         let channels = self.jobs.get(sluid).and_then(|job| self.imex_channels(job.spec(), &allocation).ok());
         let channels = channels.unwrap_or_default().into_iter().chain(std::iter::repeat(0));
-        let terms = Attempt { node_names: self.nodes.transient_names(&allocation), ..terms };
+        let batch_node = self
+            .jobs
+            .get(sluid)
+            .and_then(|job| batch_node::choose(job.request(), &allocation, self.borrow_inventory()));
+        let terms = Attempt { batch_node, node_names: self.nodes.transient_names(&allocation), ..terms };
         let billing = self.billing(sluid, &allocation);
         let nodes: Vec<AttemptNode> = allocation
             .nodes

@@ -48,7 +48,8 @@ impl Cluster {
         let Some((job, attempt)) = self.placed(sluid).filter(|_| self.has(Feature::EarlyBatchStep)) else {
             return;
         };
-        let Some((_, allocation)) = allocations(attempt).next().filter(|_| job.runs_script()) else { return };
+        let of_script = allocations(attempt).find(|(part, _)| Some(part.node) == attempt.script_node());
+        let Some((_, allocation)) = of_script.filter(|_| job.runs_script()) else { return };
         let ((spec, place), user) = (batch_step(allocation), job.spec().identity.uid);
         let made = StepRecord { spec: Some(spec), nodes: vec![place], user, progress: None };
         self.add_step(sluid, made, StepProgress::default());
