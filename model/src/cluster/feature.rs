@@ -160,6 +160,7 @@ features! {
     ExtensionIncludes = 12, "`helpers.conf` and `job_container.conf` may have `Include`.";
     NamespaceYaml = 12, "`namespace.yaml` acts.";
     DynamicSpecCores = 12, "A dynamic node may have `CpuSpecList`.";
+    TasksBeyondPerNode = 12, "A step starts if its tasks fit only with more on a node than `--ntasks-per-node`.";
 }
 
 impl Feature {

@@ -68,3 +68,30 @@ fn interactive_steps_start_on_the_first_node_although_a_step_has_all_cores() {
     assert_eq!(start(&mut scene, sluid, interactive.clone(), true), (2, vec![0]));
     assert_eq!(start(&mut scene, sluid, interactive, true), (3, vec![0]));
 }
+
+/// The tasks on each node, for a step in a job with these masks of cores.
+fn task_counts(cores: [u8; 3], spec: StepSpec) -> Vec<u32> {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let job = changed(salloc(3), |job| job.request.ntasks = cores.iter().map(|mask| mask.count_ones()).sum());
+    let sluid = scene.run(job, &[(0, cores[0]), (1, cores[1]), (2, cores[2])]);
+    let (step, _) = start(&mut scene, sluid, spec, true);
+    scene.job(sluid).step(step).unwrap().nodes().iter().map(|part| part.tasks).collect()
+}
+
+#[test]
+fn tasks_per_node_is_exceeded_only_if_the_tasks_do_not_fit_otherwise() {
+    let two_each = |ntasks| StepSpec { ntasks, ntasks_per_node: 2, ..on_some(3) };
+    assert_eq!(task_counts([15, 1, 1], two_each(6)), [3, 2, 1]);
+    assert_eq!(task_counts([15, 1, 1], two_each(4)), [2, 1, 1]);
+    assert_eq!(task_counts([15, 3, 3], two_each(6)), [2, 2, 2]);
+}
+
+#[test]
+fn pack_with_overcommit_fills_the_first_nodes_and_then_shares_evenly() {
+    let step = |ntasks, order: &str| StepSpec { ntasks, overcommit: true, distribution: order.into(), ..on_some(3) };
+    assert_eq!(task_counts([15; 3], step(7, "block,pack")), [4, 2, 1]);
+    assert_eq!(task_counts([15; 3], step(17, "block,pack")), [6, 6, 5]);
+    assert_eq!(task_counts([15; 3], step(7, "cyclic,pack")), [3, 2, 2]);
+    assert_eq!(task_counts([15; 3], step(7, "block")), [3, 2, 2]);
+}

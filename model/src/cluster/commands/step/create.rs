@@ -141,6 +141,7 @@ impl Cluster {
         let rules = Rules {
             inventory: self.borrow_inventory(),
             counts_whole_cores: self.has(Feature::MemoryOfStepCores),
+            may_exceed_tasks_per_node: self.has(Feature::TasksBeyondPerNode),
             shares_last: self.has(Feature::TasksShareLast),
             rotates: command.takes_any_nodes && wanted.is_empty() && !is_interactive,
         };

@@ -28,6 +28,8 @@ pub(super) struct Rules<'a> {
     pub(super) counts_whole_cores: bool,
     /// `Feature::TasksShareLast`.
     pub(super) shares_last: bool,
+    /// `Feature::TasksBeyondPerNode`.
+    pub(super) may_exceed_tasks_per_node: bool,
     /// The user has left the choice of nodes to the cluster.
     pub(super) rotates: bool,
 }
@@ -42,10 +44,24 @@ pub(super) fn lay_out(
 ) -> Result<Vec<StepNode>, Refusal> {
     let want = fill_in(job, spec, rooms, named, rules)?;
     let rotation = if rules.rotates && want.nodes < rooms.len() { Some(Rotation::of(job, rooms)) } else { None };
-    place(spec, &want, rooms, rotation.as_ref()).or_else(|_| {
+    let placed = place_or_wait(spec, &want, rooms, rotation.as_ref());
+    let lacks_cpus = placed.as_ref().is_err_and(|refusal| refusal.error == errno::ESLURM_TOO_MANY_REQUESTED_CPUS);
+    if lacks_cpus && rules.may_exceed_tasks_per_node && spec.ntasks_per_node != 0 && is_block_or_cyclic(spec) {
+        return place_or_wait(spec, &Want { exceeds_tasks_per_node: true, ..want }, rooms, rotation.as_ref());
+    }
+    placed
+}
+
+fn place_or_wait(
+    spec: &StepSpec,
+    want: &Want,
+    rooms: &[Room],
+    rotation: Option<&Rotation>,
+) -> Result<Vec<StepNode>, Refusal> {
+    place(spec, want, rooms, rotation).or_else(|_| {
         // If it fits without the other steps, srun can try again later.
         let idle: Vec<Room> = rooms.iter().map(Room::idle).collect();
-        place(spec, &want, &idle, rotation.as_ref()).and(Err(errno::ESLURM_NODES_BUSY.into()))
+        place(spec, want, &idle, rotation).and(Err(errno::ESLURM_NODES_BUSY.into()))
     })
 }
 
@@ -56,7 +72,12 @@ fn place(spec: &StepSpec, want: &Want, rooms: &[Room], rotation: Option<&Rotatio
     if let (each @ 1.., [gpus]) = (want.sizing.ntasks_per_gpu, &shares[..]) {
         slots.iter_mut().zip(gpus).for_each(|(slots, gpus)| *slots = each.saturating_mul(*gpus).min(*slots));
     }
-    let counts = match count_unshared_first(spec, want, &chosen, &slots) {
+    let shared = if want.exceeds_tasks_per_node {
+        count_beyond_tasks_per_node(spec, want, &chosen, &slots)
+    } else {
+        count_unshared_first(spec, want, &chosen, &slots)
+    };
+    let counts = match shared {
         Some(counts) => counts,
         None => count_tasks(spec, &slots)?,
     };
@@ -109,7 +130,16 @@ fn fill_in(job: &Job, spec: &mut StepSpec, rooms: &[Room], named: bool, rules: R
     let block_cores = cores::is_block(&spec.distribution, rules.inventory.select);
     let memory_cpus = memory_cpus(spec, rules);
     let devices = Devices::of(spec, request, &rules.inventory.uncounted_gres)?;
-    Ok(Want { nodes, takes_all_cores, memory_cpus, shares_last: rules.shares_last, block_cores, sizing, devices })
+    Ok(Want {
+        nodes,
+        takes_all_cores,
+        memory_cpus,
+        shares_last: rules.shares_last,
+        exceeds_tasks_per_node: false,
+        block_cores,
+        sizing,
+        devices,
+    })
 }
 
 fn memory_cpus(spec: &StepSpec, rules: Rules) -> MemoryCpus {
@@ -126,7 +156,19 @@ fn memory_cpus(spec: &StepSpec, rules: Rules) -> MemoryCpus {
 
 /// `Pack`: a node is filled before the next one gets tasks.
 fn is_packed(spec: &StepSpec) -> bool {
-    !spec.overcommit && Distribution::parse(&spec.distribution).is_ok_and(|it| it.pack == Some(true))
+    !spec.overcommit && asks_for_pack(spec)
+}
+
+fn asks_for_pack(spec: &StepSpec) -> bool {
+    Distribution::parse(&spec.distribution).is_ok_and(|it| it.pack == Some(true))
+}
+
+fn is_block(spec: &StepSpec) -> bool {
+    matches!(turn(&spec.distribution), Turn::Tasks(u32::MAX))
+}
+
+fn is_block_or_cyclic(spec: &StepSpec) -> bool {
+    matches!(turn(&spec.distribution), Turn::Tasks(1 | u32::MAX))
 }
 
 /// The number of first nodes that the tasks fill.
@@ -181,17 +223,30 @@ fn choose<'a>(
 /// gets those only when all nodes are full. `None`: the usual rule holds.
 fn count_unshared_first(spec: &StepSpec, want: &Want, rooms: &[&Room], slots: &[u32]) -> Option<Vec<u32>> {
     let may_share = spec.overcommit || want.sizing.ntasks_per_core != 0;
-    let is_even = matches!(turn(&spec.distribution), Turn::Tasks(1 | u32::MAX)) && !is_packed(spec);
+    let is_even = is_block_or_cyclic(spec) && !is_packed(spec);
     if !(want.shares_last && may_share && is_even) {
         return None;
     }
     let unshared =
         Vec::from_iter(rooms.iter().zip(slots).map(|(room, slots)| room.unshared_slots(spec, want).min(*slots)));
-    let first = deal_out(spec.ntasks, &unshared, 1);
-    let left = spec.ntasks.checked_sub(first.iter().sum())?;
+    let at_once = if is_block(spec) && asks_for_pack(spec) { u32::MAX } else { 1 };
+    deal_rest(spec, &deal_out(spec.ntasks, &unshared, at_once), slots)
+}
+
+/// As in Slurm, the tasks for which `--ntasks-per-node` leaves no room go to all nodes in turn, and may share CPUs there.
+fn count_beyond_tasks_per_node(spec: &StepSpec, want: &Want, rooms: &[&Room], slots: &[u32]) -> Option<Vec<u32>> {
+    let at_first = if is_block(spec) { spec.ntasks_per_node } else { 1 };
+    let first = Vec::from_iter(slots.iter().map(|slots| at_first.min(*slots)));
+    let by_devices = Vec::from_iter(rooms.iter().map(|room| room.device_slots(want)));
+    deal_rest(spec, &first, &by_devices)
+}
+
+/// Adds the remaining tasks to the counts of `first`, one for each node in turn, up to `slots`.
+fn deal_rest(spec: &StepSpec, first: &[u32], slots: &[u32]) -> Option<Vec<u32>> {
+    let left = first.iter().try_fold(spec.ntasks, |left, count| left.checked_sub(*count))?;
     // `deal_out` gives each node at least one, so each gets one more here, which is taken off again.
-    let spare = Vec::from_iter(slots.iter().zip(&first).map(|(slots, first)| (slots - first).saturating_add(1)));
-    let more = deal_out(left + rooms.len() as u32, &spare, 1);
+    let spare = Vec::from_iter(slots.iter().zip(first).map(|(slots, first)| (slots - first).saturating_add(1)));
+    let more = deal_out(left + slots.len() as u32, &spare, 1);
     let counts = Vec::from_iter(first.iter().zip(more).map(|(first, more)| first + more - 1));
     if counts.iter().sum::<u32>() == spec.ntasks { Some(counts) } else { None }
 }

@@ -16,6 +16,8 @@ pub(super) struct Want {
     pub(super) memory_cpus: MemoryCpus,
     /// Tasks share a CPU or a core only when all nodes are full.
     pub(super) shares_last: bool,
+    /// The tasks do not fit within `--ntasks-per-node`, so it is no limit.
+    pub(super) exceeds_tasks_per_node: bool,
     /// Cores are not dealt over the sockets.
     pub(super) block_cores: bool,
     pub(super) sizing: StepSizing,
@@ -66,7 +68,8 @@ impl<'a> Room<'a> {
             return 0;
         }
         let by_cpus = if spec.overcommit { u32::MAX } else { self.free_cpus(want) / spec.cpus_per_task };
-        let by_option = if spec.ntasks_per_node == 0 { u32::MAX } else { spec.ntasks_per_node };
+        let by_option =
+            if spec.ntasks_per_node == 0 || want.exceeds_tasks_per_node { u32::MAX } else { spec.ntasks_per_node };
         by_cpus.min(by_option).min(self.device_slots(want))
     }
 
