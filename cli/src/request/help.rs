@@ -21,7 +21,7 @@ fn operands(command: &str) -> &'static str {
         "seff" => "JOB_ID[_ARRAY_ID]",
         "swait" => "[JOB_ID[_ARRAY_ID]]",
         "sacctmgr" | "scontrol" => "[COMMAND]",
-        "sreport" => "TYPE REPORT [NAME=VALUE...]",
+        "sreport" => "[TYPE REPORT [NAME=VALUE...]]",
         _ => "",
     }
 }

@@ -11,12 +11,14 @@ mod kind;
 mod page;
 mod query;
 mod rows;
+mod session;
 mod sums;
 mod units;
 
 use std::collections::BTreeSet;
 
 use muster_dialect::conf::AccountingStorage;
+use muster_dialect::options::Parsed;
 use muster_dialect::options::tables::SREPORT;
 use muster_proto::durable::Series;
 use muster_proto::wire::ListRecords;
@@ -27,6 +29,7 @@ use crate::request::command_line;
 use kind::ReportKind;
 use page::{ClusterRows, page};
 use query::ReportQuery;
+use session::Session;
 use sums::Sums;
 
 /// Runs the command with the words after its name.
@@ -35,11 +38,12 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(read) => read,
         Err(code) => return code,
     };
-    let options = Options { parsed: &parsed, variables: &Variables::of_this_process() };
-    if parsed.operands.is_empty() {
-        reporter.error("interactive mode: not supported by this version");
-        return 1;
-    }
+    Session::run(parsed, reporter)
+}
+
+/// Prints the report that the operands name. Returns the exit code.
+fn print_report(parsed: &Parsed, reporter: Reporter) -> u8 {
+    let options = Options { parsed, variables: &Variables::of_this_process() };
     let mut query = match ReportQuery::read(options, now_ms()) {
         Ok(query) => query,
         Err(error) => return error.report(reporter),
