@@ -56,6 +56,28 @@ pub fn spread_memory(inventory: &Inventory, partitions: &[&str], request: &mut R
     }
 }
 
+/// Divides the CPUs that `--mem` needs on a node among its tasks, so that `mpirun` does not start a task on each of them.
+pub(crate) fn widen_tasks(inventory: &Inventory, partition: &InventoryPartition, request: &mut Request) {
+    let max = partition.max_memory.per_cpu_mib;
+    let Memory::PerNode(mib) = memory(request, Some(partition), inventory) else { return };
+    if max == 0 || request.ntasks_per_node != 0 || is_sized_by_hardware(request) {
+        return;
+    }
+    let tasks = request.ntasks.div_ceil(request.min_nodes.max(1)).max(1);
+    let of_each = narrow(mib.div_ceil(max)).div_ceil(tasks);
+    // Rounding up must not make the job too large for a node.
+    if of_each > 1 && of_each.saturating_mul(tasks) <= partition.least_node.0 {
+        request.cpus_per_task = request.cpus_per_task.max(of_each);
+    }
+}
+
+/// Whether the number of tasks or their CPUs follow from the sockets, cores or GPUs that the job gets.
+fn is_sized_by_hardware(request: &Request) -> bool {
+    let options = request.options();
+    let by_cores = [request.ntasks_per_socket, request.ntasks_per_core, request.threads_per_core];
+    by_cores != [0; 3] || options.cpus_per_gpu != 0 || options.ntasks_per_gpu != 0
+}
+
 fn ask_for_cpus(request: &mut Request, cpus: u32) {
     if cpus <= 1 {
         return;

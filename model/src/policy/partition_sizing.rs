@@ -8,7 +8,7 @@ use std::borrow::Cow;
 use muster_proto::durable::{AskedResources, PlacementOptions, Request};
 
 use crate::inventory::{Inventory, InventoryPartition};
-use crate::policy::memory::spread_memory;
+use crate::policy::memory::{spread_memory, widen_tasks};
 use crate::policy::site_defaults::size_by_gpus;
 
 /// The request of a job if it starts in `partition`.
@@ -59,6 +59,7 @@ fn changed_or<T: PartialEq>(old: T, new: T, asked: T) -> T {
 fn sized(mut request: Request, partition: &InventoryPartition, inventory: &Inventory) -> Request {
     size_by_gpus(&mut request, partition.gpu_defaults);
     spread_memory(inventory, &[&partition.rules.name], &mut request);
+    widen_tasks(inventory, partition, &mut request);
     request
 }
 

@@ -75,3 +75,15 @@ fn a_request_that_no_rule_changes_stays_as_it_is() {
     let sluid = scene.submit(job("thin,fat", |spec| spec.request.mem_per_cpu_mib = Some(500)));
     assert_eq!(scene.job(sluid).request().placement_options, None);
 }
+
+#[test]
+fn tasks_divide_the_cpus_that_their_memory_needs_if_they_still_fit_on_a_node() {
+    for (partition, tasks, expected) in [("thin", 1, 4), ("thin", 2, 2), ("thin", 3, 1), ("fat", 1, 1)] {
+        let mut scene = site();
+        let mut spec = job(partition, |spec| spec.request.mem_per_node_mib = Some(2_000));
+        spec.request.ntasks = tasks;
+        spec.request.ntasks_set = true;
+        let sluid = scene.submit(spec);
+        assert_eq!(scene.job(sluid).request().cpus_per_task, expected, "{tasks} in {partition}");
+    }
+}
