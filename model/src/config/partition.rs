@@ -70,6 +70,8 @@ pub struct Partition {
     pub topology: String,
     /// `OverSubscribe`
     pub oversubscribe: OverSubscribe,
+    /// Whether the feature level lets its jobs share cores with those of other partitions.
+    pub shares_with_others: bool,
     /// `PreemptMode`. If it names no mode, that of the cluster holds.
     pub preempt_mode: PreemptWords,
     /// `GraceTime` of preempted jobs, seconds.
@@ -135,6 +137,7 @@ impl Partition {
             allow_qos: only(&conf.allow_qos),
             deny_qos: conf.deny_qos.clone(),
             ignores_case: false,
+            shares_with_others: false,
             qos: conf.qos.clone().unwrap_or_default().to_lowercase(),
             priority_tier: conf.priority_tier,
             priority_job_factor: conf.priority_job_factor,
@@ -201,6 +204,7 @@ impl Partition {
             allow_qos: None,
             deny_qos: Vec::new(),
             ignores_case: false,
+            shares_with_others: false,
             qos: String::new(),
             priority_tier: 1,
             priority_job_factor: 1,

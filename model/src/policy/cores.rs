@@ -26,6 +26,11 @@ pub fn most_core_mates(rules: &Partition) -> u32 {
     }
 }
 
+/// Whether jobs that share cores do so with those of other partitions too. Each partition then counts only its own jobs.
+pub(crate) fn shares_across(partition: &Partition, rules: PreemptRules<'_>) -> bool {
+    partition.shares_with_others && !rules.settings.is_on() && !rules.settings.words.gang
+}
+
 /// A job that has cores of the node.
 #[derive(Clone, Copy, Debug)]
 pub struct Tenant<'a> {
@@ -67,7 +72,8 @@ impl Newcomer<'_> {
             open.add(&cores);
             match () {
                 () if self.suspends(&tenant) => {}
-                () if self.shares_with(&tenant) => shared.add(&cores),
+                () if self.shares_with(&tenant) && self.has_partition_of(&tenant) => shared.add(&cores),
+                () if self.shares_with(&tenant) && shares_across(self.party.partition, self.rules) => {}
                 () => closed.add(&cores),
             }
         }
@@ -83,9 +89,11 @@ impl Newcomer<'_> {
     }
 
     fn shares_with(&self, tenant: &Tenant<'_>) -> bool {
-        self.mates.min(tenant.mates) > 0
-            && tenant.reservation == self.reservation
-            && tenant.party.is_some_and(|party| party.partition.name == self.party.partition.name)
+        self.mates.min(tenant.mates) > 0 && tenant.reservation == self.reservation
+    }
+
+    fn has_partition_of(&self, tenant: &Tenant<'_>) -> bool {
+        tenant.party.is_some_and(|party| party.partition.name == self.party.partition.name)
     }
 }
 

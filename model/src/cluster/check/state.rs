@@ -130,7 +130,7 @@ impl Cluster {
         }
     }
 
-    /// Jobs run on the same core only if all of them agreed to that, in one partition, and no more than it allowed.
+    /// Jobs run on the same core only if all of them agreed to that, and no more of one partition than it allowed.
     fn check_cores(&self, node: &Node, found: &mut Vec<Violation>) {
         let mut running: BTreeMap<u32, Vec<(&Job, &Attempt)>> = BTreeMap::new();
         for (sluid, share) in &node.allocations {
@@ -138,11 +138,12 @@ impl Cluster {
             BitSet::from_bytes(&share.cores).iter().for_each(|core| running.entry(core).or_default().push(job));
         }
         for (core, jobs) in running.into_iter().filter(|(_, jobs)| jobs.len() > 1) {
-            let partition = &jobs[0].0.row.last_partition;
-            let agree = jobs
-                .iter()
-                .all(|(job, it)| it.core_mates > 0 && !it.takes_turns && job.row.last_partition == *partition);
-            if !agree || jobs.iter().all(|(_, it)| jobs.len() > it.core_mates as usize + 1) {
+            let agree = jobs.iter().all(|(_, it)| it.core_mates > 0 && !it.takes_turns);
+            let is_overfull = |partition: &str| {
+                let own = Vec::from_iter(jobs.iter().filter(|(job, _)| job.row.last_partition == partition));
+                own.iter().all(|(_, it)| own.len() > it.core_mates as usize + 1)
+            };
+            if !agree || jobs.iter().any(|(job, _)| is_overfull(&job.row.last_partition)) {
                 let sluids: Vec<u64> = jobs.iter().map(|(job, _)| job.sluid()).collect();
                 found.push(Violation::Oversubscribed(format!("core {core} of {} by jobs {sluids:?}", node.name())));
             }

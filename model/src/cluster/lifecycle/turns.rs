@@ -16,7 +16,7 @@ use muster_proto::durable::{Attempt, NodeAllocation, Suspension};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, can_wait, is_suspended, node_is_over};
 use crate::config::PreemptMode;
-use crate::policy::cores::CoreLoads;
+use crate::policy::cores::{CoreLoads, shares_across};
 use crate::policy::preemption::{Party, PreemptRules};
 use crate::resources::BitSet;
 
@@ -118,7 +118,14 @@ impl Cluster {
                 continue;
             }
             let Some(other) = self.placed(*sluid).filter(|(_, attempt)| !is_suspended(attempt)) else { continue };
-            if run_together(own, other) && !self.may_suspend(own, other) && !self.may_suspend(other, own) {
+            if self.share_across_partitions(own, other) {
+                continue;
+            }
+            if is_same_partition(own, other)
+                && run_together(own, other)
+                && !self.may_suspend(own, other)
+                && !self.may_suspend(other, own)
+            {
                 loads.add(&cores);
                 if !loads.above(own.1.core_mates).intersects(&wanted) {
                     continue;
@@ -127,6 +134,11 @@ impl Cluster {
             rivals.push(other);
         }
         rivals
+    }
+
+    fn share_across_partitions(&self, own: Placed<'_>, other: Placed<'_>) -> bool {
+        let is_allowed = self.party(own.0).is_some_and(|it| shares_across(it.partition, self.preempt_rules()));
+        is_allowed && !is_same_partition(own, other) && run_together(own, other)
     }
 
     fn gives_way(&self, rival: Placed<'_>, own: Placed<'_>, slice_ms: u64) -> bool {
@@ -144,7 +156,7 @@ impl Cluster {
 }
 
 fn run_together(one: Placed<'_>, other: Placed<'_>) -> bool {
-    is_same_partition(one, other) && [one.1, other.1].iter().all(|it| it.core_mates > 0 && !it.takes_turns)
+    [one.1, other.1].iter().all(|it| it.core_mates > 0 && !it.takes_turns)
 }
 
 fn is_same_partition(one: Placed<'_>, other: Placed<'_>) -> bool {

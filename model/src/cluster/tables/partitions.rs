@@ -89,5 +89,6 @@ fn at_level(mut partition: Partition, level: u32) -> Partition {
     if !Feature::PartitionSelect.is_in(level) {
         partition.consumes = None;
     }
+    partition.shares_with_others = Feature::SharingAcrossPartitions.is_in(level);
     Partition { ignores_case: Feature::PartitionListsIgnoreCase.is_in(level), ..partition }
 }

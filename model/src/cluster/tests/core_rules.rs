@@ -115,3 +115,18 @@ fn the_threads_of_thread_spec_are_charged_and_not_used() {
     assert_eq!([1, 2, 4].map(|count| with(&allowed, count)), [Ok((4, 3, 300)), Ok((4, 2, 200)), Err("refused")]);
     assert_eq!(with(&forbidden, 1), Ok((2, 2, 200)));
 }
+
+#[test]
+fn each_partition_that_shares_cores_counts_its_own_jobs() {
+    let conf = format!("{}PartitionName=r Nodes=n1 OverSubscribe=FORCE:2\n", conf("", "OverSubscribe=FORCE:2"));
+    let running = |mut scene: Scene, order: &[&str]| {
+        let started = order.iter().filter(|name| start(&mut scene, name, cpus(4)).is_ok()).count();
+        assert_eq!(scene.cluster.jobs.awaiting_turn().count(), 0);
+        started
+    };
+    assert_eq!(running(site(&conf), &["p", "r", "p", "r", "r"]), 4);
+    assert_eq!(running(site(&conf), &["p", "q"]), 1);
+    assert_eq!(running(site(&conf), &["q", "p"]), 1);
+    assert_eq!(running(Scene::up_with(&conf), &["p", "r"]), 1);
+    assert_eq!(running(site(&format!("{conf}PreemptMode=GANG\n")), &["p", "r"]), 1);
+}
