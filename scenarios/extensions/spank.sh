@@ -26,6 +26,8 @@ must salloc -Q --colour=red sbatch --wait -o inner.out --wrap 'printenv OF_STEP'
 expect red "$(<inner.out)" "a job that is submitted in a job has its options"
 expect "red green" "$(srun -Ql --colour=red printenv OF_STEP : --colour=green printenv OF_STEP | sort | cut -c4- | xargs)"
 expect_part $'by plugins:\n      --colour=NAME           paint the job\n' "$(salloc --help)"
+must salloc -Q sh -c 'srun --async --colour=red -o async.out printenv OF_STEP && swait'
+expect red "$(<async.out)" "a step in the background"
 run srun --colour=none true
 expect "255 srun: error: Invalid --colour argument: none" "$RC $ERR"
 

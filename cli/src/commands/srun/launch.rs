@@ -66,7 +66,9 @@ impl Launch {
         };
         let prolog = script(&options.prolog, &config.scripts.srun_prolog);
         let epilog = script(&options.epilog, &config.scripts.srun_epilog);
-        spec.attaches_late = broadcast.is_some() || prolog.is_some() || plugins::are_loaded();
+        // As in Slurm, `--async` calls no local_user_init.
+        let waits_for_plugins = plugins::are_loaded() && !draft.client.is_async;
+        spec.attaches_late = broadcast.is_some() || prolog.is_some() || waits_for_plugins;
         (spec.preserve_env, spec.narrated) = (options.preserve_env, options.narrated);
         spec.exact &= !options.whole;
         let tree_width = options.tree_width.unwrap_or(config.tree_width);
