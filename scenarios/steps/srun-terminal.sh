@@ -33,7 +33,8 @@ await 15 '*one more within 1 sec*task 0: running*' cat err
 until grep -q 'sending Ctrl-C' err; do kill -INT $! && sleep 0.7; done
 wait $!
 expect 130 $? "twice"
-start_step --quit-on-interrupt
+start_step --quit-on-interrupt -J quits
 kill -INT $!
 wait $!
 expect 130 $? "--quit-on-interrupt"
+await 15 CANCELLED squeue -h -t all -n quits -o %T

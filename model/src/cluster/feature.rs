@@ -162,6 +162,7 @@ features! {
     NamespaceYaml = 12, "`namespace.yaml` acts.";
     DynamicSpecCores = 12, "A dynamic node may have `CpuSpecList`.";
     TasksBeyondPerNode = 12, "A step starts if its tasks fit only with more on a node than `--ntasks-per-node`.";
+    InterruptCancels = 12, "The job of an `srun` that Ctrl-C ends is CANCELLED.";
 }
 
 impl Feature {

@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use super::ending::{EndSignal, end_step, until_end_is_known};
+use super::ending::{EndSignal, announce_cancel, end_step, until_end_is_known};
 use super::interrupt::{Action, Interrupt};
 use super::links::Links;
 use super::mpir::ProcessTable;
@@ -51,6 +51,8 @@ pub(super) struct Console {
     aborted: bool,
     /// srun itself ends the step for a bad exit.
     ended_for_bad_exit: bool,
+    /// The user has given the step up, so the ends of its tasks are no errors.
+    is_cancelled: bool,
     launch_failed: bool,
     first_exit: Option<Instant>,
     tell_at: Option<Instant>,
@@ -93,6 +95,7 @@ impl Console {
             keys,
             aborted: false,
             ended_for_bad_exit: false,
+            is_cancelled: false,
             launch_failed: false,
             first_exit: None,
             tell_at: None,
@@ -108,6 +111,7 @@ impl Console {
             Ok(printers) => printers,
             Err((what, error)) => {
                 self.reporter.error(&format!("Could not open {what} file: {}", os_error(&error)));
+                self.cancel(job_goes_on).await;
                 self.end_parts(EndSignal::AtOnce);
                 return (failed(), 1 << 8);
             }
@@ -123,7 +127,7 @@ impl Console {
                     None => break,
                 },
                 Some(why) = aborts.recv() => self.on_mpi_abort(&why),
-                signal = signals.next() => self.on_signal(signal),
+                signal = signals.next() => self.on_signal(signal, job_goes_on).await,
                 () = sleep_until(alarm.unwrap_or_else(Instant::now)), if alarm.is_some() => self.on_alarm(),
             }
         }
@@ -291,13 +295,21 @@ impl Console {
         self.over[position] = true;
     }
 
-    fn on_signal(&mut self, signal: i32) {
+    async fn cancel(&mut self, job_goes_on: bool) {
+        self.is_cancelled = true;
+        if !job_goes_on {
+            join_all(self.parts.iter().map(|made| announce_cancel(&self.reach.client, made))).await;
+        }
+    }
+
+    async fn on_signal(&mut self, signal: i32, job_goes_on: bool) {
         for action in self.keys.on_signal(signal, Instant::now()) {
             match action {
                 Action::ShowStatus => {
                     self.reporter.info("interrupt (one more within 1 sec to abort)");
                     self.report_summary();
                 }
+                Action::Cancel => self.cancel(job_goes_on).await,
                 Action::Interrupt => {
                     self.reporter.info(&format!("sending Ctrl-C to StepId={}", self.name()));
                     self.to_nodes(&Control::Signal(Signal::SIGINT as u32));
@@ -397,7 +409,7 @@ impl Console {
     fn report_exits(&mut self) {
         self.tell_at = None;
         for (status, line) in self.tasks.untold() {
-            if status == 0 {
+            if status == 0 || self.is_cancelled {
                 self.reporter.verbose(&line);
             } else {
                 self.reporter.error(&line);

@@ -12,6 +12,8 @@ const SIGKILL: u32 = 9;
 const SIGTERM: u32 = 15;
 /// How long srun waits until the cluster knows that a step has ended. Most failovers are shorter.
 const KNOWN_WITHIN_MS: u32 = 5_000;
+/// Without controllers, Ctrl-C reaches the tasks this much later.
+const ANNOUNCE_WITHIN: Duration = Duration::from_secs(1);
 
 /// How the tasks are ended.
 #[derive(Clone, Copy)]
@@ -34,9 +36,19 @@ pub(super) async fn ask_for_end(client: &Client, made: &StepMade, how: EndSignal
         EndSignal::Gently => SIGTERM,
         EndSignal::AtOnce => SIGKILL,
     };
-    let signal = SignalStep { sluid: made.sluid, attempt: made.attempt, step_id: made.step_id, signal, end: true };
+    let signal = SignalStep { signal, end: true, ..addressed_to(made) };
     // The step has already ended, or the cluster does not answer. Then the console's time limit applies.
     let _refused = client.call(request::Body::SignalStep(signal)).await;
+}
+
+/// Makes the job of srun CANCELLED when its step ends. If the cluster refuses, or is late, the job is FAILED.
+pub(super) async fn announce_cancel(client: &Client, made: &StepMade) {
+    let cancel = SignalStep { cancels_job: true, ..addressed_to(made) };
+    let _failed = timeout(ANNOUNCE_WITHIN, client.call(request::Body::SignalStep(cancel))).await;
+}
+
+fn addressed_to(made: &StepMade) -> SignalStep {
+    SignalStep { sluid: made.sluid, attempt: made.attempt, step_id: made.step_id, ..SignalStep::default() }
 }
 
 /// A node tells srun and the cluster of the end of a step at the same time. Until the cluster knows, the next step of a

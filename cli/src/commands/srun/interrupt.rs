@@ -14,6 +14,8 @@ const AGAIN_WITHIN: Duration = Duration::from_secs(1);
 pub(super) enum Action {
     /// Print the state of the tasks.
     ShowStatus,
+    /// The coming end of the tasks is no failure.
+    Cancel,
     /// Send the signal to the tasks, and print a message.
     Interrupt,
     /// Send the signal to the tasks.
@@ -61,12 +63,12 @@ impl Interrupt {
             return vec![Action::Leave];
         }
         if self.quit_on_interrupt {
-            return self.end(vec![Action::Interrupt, Action::Terminate]);
+            return self.end(vec![Action::Cancel, Action::Interrupt, Action::Terminate]);
         }
         let again = self.last.is_some_and(|last| now.duration_since(last) <= AGAIN_WITHIN);
         self.last = Some(now);
         match (again, self.disable_status) {
-            (true, _) => self.end(vec![Action::Interrupt, Action::Terminate]),
+            (true, _) => self.end(vec![Action::Cancel, Action::Interrupt, Action::Terminate]),
             (false, true) => vec![Action::Interrupt],
             (false, false) => vec![Action::ShowStatus],
         }
@@ -91,7 +93,7 @@ mod tests {
         let at = |ms| start + Duration::from_millis(ms);
         assert_eq!(keys.on_signal(INT, at(0)), [Action::ShowStatus]);
         assert_eq!(keys.on_signal(INT, at(1500)), [Action::ShowStatus], "too late for a second");
-        assert_eq!(keys.on_signal(INT, at(1900)), [Action::Interrupt, Action::Terminate]);
+        assert_eq!(keys.on_signal(INT, at(1900)), [Action::Cancel, Action::Interrupt, Action::Terminate]);
         assert_eq!(keys.on_signal(INT, at(2000)), [Action::Leave]);
     }
 

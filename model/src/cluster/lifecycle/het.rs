@@ -11,13 +11,16 @@ use crate::cluster::tables::job::{Job, is_ending};
 impl Cluster {
     /// Ends the work of the live attempt. If it is already ending, the first cause stays.
     pub(crate) fn end_work(&mut self, sluid: u64, ending: Ending) {
-        let Some((_, attempt)) = self.placed(sluid).filter(|(_, attempt)| !is_ending(attempt)) else { return };
+        let Some((job, attempt)) = self.placed(sluid).filter(|(_, attempt)| !is_ending(attempt)) else { return };
         // A victim that leaves within its grace time is preempted, whatever its exit status.
         let is_victim = (1..=ending.at_ms.unwrap_or(u64::MAX)).contains(&attempt.preempted_ms)
             && self.has(Feature::PreemptedInGraceTime);
         let ending = match ending.cause {
             EndCause::Exited | EndCause::OutOfMemory if is_victim && !ending.is_unknown => {
                 Ending { cause: EndCause::Preempted, requeue: attempt.preempt_requeues, ..ending }
+            }
+            EndCause::Exited if attempt.is_cancelled_by_srun => {
+                Ending { cause: EndCause::Cancelled, wait_status: 0, by_uid: Some(job.spec().identity.uid), ..ending }
             }
             _ => ending,
         };

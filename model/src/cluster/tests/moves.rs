@@ -152,7 +152,10 @@ pub(crate) fn play(scene: &mut Scene, a_move: &Move) {
         Move::SignalStep { job, step, end } => {
             let step_id = if step % 4 == 3 { BATCH } else { u32::from(step % 4) };
             let sluid = live(scene, job);
-            scene.client(ALICE, Body::SignalStep(SignalStep { sluid, step_id, signal: 10, end, attempt: 0 }));
+            scene.client(
+                ALICE,
+                Body::SignalStep(SignalStep { sluid, step_id, signal: 10, end, ..SignalStep::default() }),
+            );
         }
         Move::Update { job, what } => update_job(scene, job, what),
         Move::Node { node, what } => update_node(scene, node, what),

@@ -69,7 +69,9 @@ fn the_srun_of_an_earlier_run_neither_creates_nor_ends_a_step_of_the_next() {
         let spec = Some(StepSpec { step_id: u32::MAX, overlap: true, srun_host: host.into(), ..StepSpec::default() });
         Body::CreateStep(CreateStep { sluid, spec, caller_sluid, caller_attempt, ..CreateStep::default() })
     };
-    let end = |step_id, attempt| Body::SignalStep(SignalStep { sluid, step_id, signal: 9, end: true, attempt });
+    let end = |step_id, attempt| {
+        Body::SignalStep(SignalStep { sluid, step_id, signal: 9, end: true, attempt, cancels_job: false })
+    };
 
     assert!(!is_done(create_from(sluid, 1, "n2.example")), "from the earlier run");
     assert!(is_done(create_from(sluid, 1, "n3")), "from a checkpoint of it that the current run has restored");
@@ -178,7 +180,7 @@ fn a_signal_is_wanted_until_each_node_has_delivered_it() {
     let step_id = create(&mut scene, sluid, StepSpec { ntasks: 2, min_nodes: 2, ..StepSpec::default() }).unwrap();
     scene.started(sluid, 0, step_id);
     scene.started(sluid, 1, step_id);
-    scene.client(ALICE, Body::SignalStep(SignalStep { sluid, step_id, signal: 10, end: false, attempt: 0 }));
+    scene.client(ALICE, Body::SignalStep(SignalStep { sluid, step_id, signal: 10, ..SignalStep::default() }));
     let signals = |scene: &Scene, node| {
         wanted(&scene.cluster, node).into_iter().filter(|want| matches!(want, NodeOrder::Signal { .. })).count()
     };
@@ -188,7 +190,7 @@ fn a_signal_is_wanted_until_each_node_has_delivered_it() {
     let done = muster_proto::durable::RecordSignalled { sluid, node: 0, epoch, step_id, signal_id };
     scene.node(Body::RecordSignalled(done));
     assert_eq!((signals(&scene, 0), signals(&scene, 1)), (0, 1));
-    scene.client(ALICE, Body::SignalStep(SignalStep { sluid, step_id, signal: 9, end: true, attempt: 0 }));
+    scene.client(ALICE, Body::SignalStep(SignalStep { sluid, step_id, signal: 9, end: true, ..SignalStep::default() }));
     assert_eq!(ended_at_once(&scene), Some(true));
 }
 
@@ -232,8 +234,11 @@ fn a_step_that_is_cancelled_by_itself_is_killed_at_once_unless_term_is_asked_for
             })
         }
     };
-    let end =
-        |signal| move |sluid, step_id| Body::SignalStep(SignalStep { sluid, step_id, signal, end: true, attempt: 0 });
+    let end = |signal| {
+        move |sluid, step_id| {
+            Body::SignalStep(SignalStep { sluid, step_id, signal, end: true, ..SignalStep::default() })
+        }
+    };
     type Ending = Box<dyn Fn(u64, u32) -> Body>;
     let cases: [(Ending, Option<bool>); 5] = [
         (Box::new(cancel(0)), Some(true)),
@@ -296,4 +301,19 @@ fn a_job_has_its_batch_step_when_it_is_placed() {
     scene.released(cancelled, 1);
     assert_eq!(scene.job(cancelled).step(BATCH).unwrap().progress.wait_status, 15);
     assert_eq!(scene.reloaded().digest(), scene.cluster.digest());
+}
+
+#[test]
+fn a_job_is_cancelled_only_if_its_srun_has_announced_the_interrupt() {
+    for (cancels_job, expected) in [(true, ("CANCELLED", 0)), (false, ("FAILED", 2))] {
+        let mut scene = Scene::up();
+        scene.raise_level();
+        let sluid = scene.run(changed(salloc(1), |spec| spec.set_kind(JobKind::Run)), &[(0, 1)]);
+        let spec = Some(StepSpec { ntasks: 1, ..StepSpec::default() });
+        scene.client(ALICE, Body::CreateStep(CreateStep { sluid, spec, ..CreateStep::default() }));
+        scene.client(ALICE, Body::SignalStep(SignalStep { sluid, cancels_job, ..SignalStep::default() }));
+        scene.exit(sluid, 0, 0, 2);
+        scene.released(sluid, 0);
+        assert_eq!((scene.job(sluid).status().long(), scene.job(sluid).row.exit_status), expected);
+    }
 }

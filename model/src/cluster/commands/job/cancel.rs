@@ -178,7 +178,12 @@ impl Cluster {
         if self.has(Feature::StepsOfOwnRun) && job.has_run_after(command.attempt) {
             return Err(errno::ESLURM_ALREADY_DONE.into());
         }
-        self.signal_one_step(origin, &job, command.step_id, command.signal, command.end)?;
+        if !command.cancels_job {
+            self.signal_one_step(origin, &job, command.step_id, command.signal, command.end)?;
+        } else if self.has(Feature::InterruptCancels) && job.kind() == JobKind::Run && job.state() == JobState::Running
+        {
+            self.edit_attempt(job.sluid(), |attempt| attempt.is_cancelled_by_srun = true);
+        }
         Ok(done())
     }
 

@@ -102,7 +102,8 @@ impl Cluster {
             self.edit_job(report.sluid, |row| row.derived_exit = derived);
         }
         // The job was cancelled or timed out before the script's exit status arrived. Both are shown.
-        if main && ending && status != 0 && job.state().is_finished() && job.row.exit_status == 0 {
+        let is_failure = status != 0 && !job.newest_attempt().is_some_and(|attempt| attempt.is_cancelled_by_srun);
+        if main && ending && is_failure && job.state().is_finished() && job.row.exit_status == 0 {
             self.edit_job(report.sluid, |row| row.exit_status = status);
         }
         self.events.push(Event::ScheduleAgain);
