@@ -1,4 +1,4 @@
-//! SPANK plug-ins in `sbatch`, `salloc` and `srun`: their options, and their callbacks. Errors are exit codes.
+//! SPANK plug-ins in `sbatch`, `salloc`, `srun` and `scrontab`: their options and callbacks. Errors are exit codes.
 
 use std::sync::atomic::{AtomicI8, Ordering};
 use std::sync::{Mutex, OnceLock, PoisonError};
@@ -80,6 +80,18 @@ pub(crate) fn give_options<'a>(sources: impl IntoIterator<Item = &'a Parsed>, re
         }
     }
     stack.call(Callback::InitPostOpt).map_err(report)
+}
+
+/// Calls the callbacks of the options of one job of a crontab. As in Slurm, no init_post_opt follows.
+pub(crate) fn give_cron_options(parsed: &Parsed) -> Result<(), u8> {
+    let Some(stack) = Stack::loaded() else { return Ok(()) };
+    // These variables belong to the job before.
+    host().job_control.clear();
+    for found in &parsed.options {
+        let Some(option) = find(found.means()) else { continue };
+        stack.give(option, found.value.as_deref().unwrap_or_default()).map_err(report)?;
+    }
+    Ok(())
 }
 
 /// Complete after [`give_options`].

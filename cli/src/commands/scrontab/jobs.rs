@@ -8,7 +8,7 @@ use nix::unistd::{Uid, User};
 
 use super::{Crontab, fail};
 use crate::connect::{Here, Variables, now_ms};
-use crate::request::{Command, Draft, Source, report};
+use crate::request::{Command, Draft, Source, plugins, report};
 
 /// Options of sbatch that make no sense for a recurring job.
 const REFUSED: &[&str] =
@@ -34,6 +34,7 @@ pub(super) fn of(crontab: &Crontab, text: &str) -> Result<Vec<CronJob>, u8> {
 fn job(crontab: &Crontab, entry: &Entry, here: &Here) -> Result<SubmitJob, u8> {
     let reporter = crontab.reporter;
     let parsed = parse(&entry.options).map_err(|why| fail(reporter, &why))?;
+    plugins::give_cron_options(&parsed)?;
     let mut draft = Draft::new(now_ms());
     draft.apply_all(&parsed.options, Source::Script).map_err(|bad| report(&bad, reporter))?;
     if draft
@@ -56,7 +57,7 @@ fn job(crontab: &Crontab, entry: &Entry, here: &Here) -> Result<SubmitJob, u8> {
 }
 
 fn parse(words: &[String]) -> Result<Parsed, String> {
-    let parsed = options::parse(&SBATCH, words).map_err(|why| why.to_string())?;
+    let parsed = options::parse(&plugins::extended(&SBATCH), words).map_err(|why| why.to_string())?;
     if let Some(name) =
         SBATCH.refused(&parsed).map(|(name, _)| name).or_else(|| REFUSED.iter().copied().find(|name| parsed.has(name)))
     {

@@ -7,12 +7,14 @@ use std::io::Read;
 
 use muster_channel::{OddBytes, read_text};
 use muster_dialect::cron::TEXT_BYTES_MAX;
+use muster_dialect::options::Table;
 use muster_dialect::options::tables::SCRONTAB;
+use muster_fields::request::SBATCH;
 use muster_proto::durable::PutCrontab;
 use muster_proto::wire::{ReadCrontab, reply, request};
 
 use crate::connect::{Reach, Refusal, Reporter, Site, block_on, open, os_error, to_stdout, user_id, user_name};
-use crate::request::command_line;
+use crate::request::{command_line, plugins};
 
 const USAGE: &str = "Usage: scrontab [-u USER] FILE\n       scrontab [-u USER] [-e | -l | -r]";
 
@@ -37,6 +39,9 @@ fn carry_out(words: &[String]) -> Result<(), u8> {
     };
     command_line::check_condition("-u", command_line::values_of(&parsed, "u")).map_err(|why| fail(reporter, &why))?;
     let (site, reach) = open(reporter)?;
+    if !parsed.has("l") && !parsed.has("r") {
+        plugins::load(&Table { command: SCRONTAB.command, ..*SBATCH }, Some(&site))?;
+    }
     let crontab = Crontab { user, site, reach, reporter };
     match (["e", "l", "r"].map(|option| parsed.has(option)), &parsed.operands[..]) {
         ([false, false, false], [path]) => crontab.install(&read(path, reporter)?),
