@@ -43,7 +43,8 @@ expect "CANCELLED 0" "$(job_state "$JOB") $(pgrep -cf 'sleep 77[7]')" "cancelled
 
 echo 'exit 1' >.bash_profile
 submit alice --export=NONE --no-requeue
-await_state "$JOB" FAILED
+await_state "$JOB" CANCELLED
+expect_part "user env retrieval failed" "$(muster why "$JOB")" "the cause of the cancel"
 submit alice --export=NONE -N2 --wrap "touch $WORK/ran"
 await 15 'PENDING user env retrieval failed requeued held' queued "$JOB" '%T %r'
 await 15 idle sinfo -ho %T -p debug

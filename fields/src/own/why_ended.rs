@@ -30,7 +30,11 @@ pub(super) fn sentences(job: &Job, canceller: Option<&str>, mentions: &mut Menti
 
 /// It also explains a job that waits again because it could not be launched.
 fn launch_error(job: &Job, mentions: &mut Mentions) -> Option<String> {
-    let attempt = job.attempt().filter(|_| job.status().base != JobState::Cancelled)?;
+    let attempt = job.attempt()?;
+    // The job was cancelled later, while it waited again.
+    if job.status().base == JobState::Cancelled && attempt.cause() != EndCause::Cancelled {
+        return None;
+    }
     let error = attempt.launch_error.as_deref()?;
     let next = if attempt.wait_status == OPEN_FAILED.to_wait_status().cast_unsigned() {
         check_access(job)

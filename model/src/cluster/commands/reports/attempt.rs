@@ -140,9 +140,11 @@ impl Cluster {
     /// With `--auto-resume` it counts like an output file that cannot be opened: the job tries again after pauses.
     fn end_after_failed_login(&mut self, job: &Job, node: u32) {
         const EXIT_CODE_1: u32 = 1 << 8;
-        if job.spec().auto_resume && job.may_requeue() {
+        if !job.may_requeue() {
+            self.end_work(job.sluid(), Ending { by_uid: Some(0), ..Ending::of(EndCause::Cancelled) });
+        } else if job.spec().auto_resume {
             self.end_work(job.sluid(), Ending { wait_status: EXIT_CODE_1, ..Ending::of(EndCause::LaunchFailed) });
-        } else if self.end_unlaunched(job, node, 0, job.may_requeue(), true) {
+        } else if self.end_unlaunched(job, node, 0, true, true) {
             self.leave_hold_to_owner(job.sluid());
         }
     }
