@@ -47,6 +47,13 @@ PRE='o.time = "soon" o.comment = o.time error("boom")' submit alice -H -t3
 expect "sbatch: error: Invalid --time specification / sbatch: error: cli_filter/lua: PRE:1: boom" "$(one_line <<<"$ERR")"
 expect "3:00 00:03:00" "$(queued "$JOB" '%l %k')"
 
+wrapped() { scontrol write batch_script "$(DEFAULTS='o.wrap = "default"' sbatch --parsable -H "$@" </dev/null)" - | tail -1; }
+expect "default mine" "$(wrapped) $(wrapped --wrap=mine)" "a default for --wrap"
+printf '#!/bin/sh\n#PBS -N torque\n' >pbs.sh
+expect pbs.sh "$(queued "$(DEFAULTS='o["ignore-pbs"] = 1' sbatch --parsable -H pbs.sh)" %j)" "a default for --ignore-pbs"
+PRE='o.jobid = 99999' run srun true
+expect_part "job 99999" "$ERR" "a filter sets --jobid"
+
 expect "" "$(DEFAULTS='o.quiet = 1' salloc true 2>&1)" "a filter sets --quiet"
 expect_part "srun: defined options" "$(PRE='o.verbose = 1' srun true 2>&1)"
 expect_part "Submitted batch job" "$(PRE='o.quiet = 1' sbatch -H --wrap true)" "tools read this line"

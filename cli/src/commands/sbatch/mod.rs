@@ -56,7 +56,8 @@ fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter)
         1
     };
     filter::load(site, &SBATCH, reporter)?;
-    let wrap = parsed.iter().find_map(|component| component.last("wrap")).flatten();
+    let default_wrap = filter::early_pass().map_err(|bad| report(&bad, reporter))?;
+    let wrap = parsed.iter().find_map(|component| component.last("wrap")).flatten().or(default_wrap.as_deref());
     let operands = parsed.last().map_or(&[][..], |last| &last.operands);
     let is_external = parsed.first().is_some_and(|first| first.has("external"));
     let origin = if is_external { without_script(wrap, operands) } else { origin(wrap, operands) };
@@ -135,7 +136,7 @@ fn draft(
     filter::setup_defaults(&mut draft).map_err(refuse)?;
     draft.apply_all(&lines.options, Source::Script).map_err(refuse)?;
     if !(parsed.has("ignore-pbs")
-        || lines.has("ignore-pbs")
+        || draft.is_given("ignore-pbs", Source::Default)
         || variables.get("SBATCH_IGNORE_PBS").is_some_and(is_switched_on))
     {
         let pbs = pbs::translate(&script_words(text, "#PBS", origin, reporter)?);

@@ -75,6 +75,8 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(draft) => draft,
         Err(bad) => return report(&bad, reporter),
     };
+    // A filter may have named the job.
+    let inside = draft.client.jobid.map_or(inside, |id| Inside::Job { id: id.to_string(), nodes: None });
     draft.report_options(reporter);
     let reporter = draft.client.reporter(reporter);
     if draft.client.x11.is_some() && inside != Inside::Nothing {

@@ -53,14 +53,25 @@ pub(crate) fn load(site: &Site, table: &'static Table, reporter: Reporter) -> Re
     Ok(())
 }
 
+/// Slurm's sbatch asks for the defaults once more before it reads its script. Returns the default of `--wrap`.
+pub(crate) fn early_pass() -> Result<Option<String>, OptionError> {
+    CHAIN.with_borrow(|chain| {
+        let Some(chain) = chain else { return Ok(None) };
+        let mut draft = Draft::new(0);
+        chain.run(&mut draft, Source::Default, &[], |plugin| match plugin {
+            Plugin::Lua(script) => script.early_pass(),
+            Plugin::Syslog | Plugin::UserDefaults(_) => true,
+        })?;
+        Ok(draft.client.wrap)
+    })
+}
+
 /// Call it before any option is applied to `draft`.
 pub(crate) fn setup_defaults(draft: &mut Draft) -> Result<(), OptionError> {
     CHAIN.with_borrow(|chain| {
         let Some(chain) = chain else { return Ok(()) };
-        // Slurm's sbatch reads its command line twice, and scripts see that.
-        let has_early_pass = chain.components.is_empty() && chain.options.borrow().table.command == "sbatch";
         chain.run(draft, Source::Default, &[], |plugin| match plugin {
-            Plugin::Lua(script) => (!has_early_pass || script.early_pass()) && script.setup_defaults(),
+            Plugin::Lua(script) => script.setup_defaults(),
             Plugin::UserDefaults(defaults) => {
                 defaults.iter().for_each(|(name, value)| chain.options.borrow_mut().set(name, value));
                 true

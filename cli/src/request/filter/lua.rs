@@ -43,7 +43,7 @@ impl LuaFilter {
         Ok(Some(Self { script: Script::load_cli_filter(&source, host.clone())?, host }))
     }
 
-    /// As `setup_defaults`, but sets no option.
+    /// As `setup_defaults`, but sets no option except `wrap`.
     pub(super) fn early_pass(&self) -> bool {
         self.host.drops_writes.set(true);
         let goes_on = self.setup_defaults();
@@ -90,7 +90,7 @@ impl Host for CommandHost {
             ("options", None) => options.get(&key),
             ("options", Some(value)) => {
                 let text = value.as_text().ok_or_else(|| format!("the option {key} takes a text or a number"))?;
-                if !self.drops_writes.get() {
+                if !self.drops_writes.get() || key == "wrap" {
                     options.set(&key, &text);
                 }
                 ScriptValue::Nil

@@ -14,4 +14,4 @@ mod spelling;
 mod syslog;
 mod user_defaults;
 
-pub(crate) use chain::{load, post_submit, pre_submit, setup_defaults};
+pub(crate) use chain::{early_pass, load, post_submit, pre_submit, setup_defaults};

@@ -13,7 +13,9 @@ use crate::request::draft::{Draft, Source};
 use crate::request::report::report;
 
 /// The command has acted on these before a filter runs.
-const READ_ONLY: [&str; 7] = ["help", "het-group", "ignore-pbs", "jobid", "usage", "version", "wrap"];
+const READ_ONLY: [&str; 4] = ["help", "het-group", "usage", "version"];
+/// sbatch has read its script before `slurm_cli_pre_submit` runs.
+const ONLY_DEFAULTS: [&str; 2] = ["ignore-pbs", "wrap"];
 
 pub(super) struct Options {
     pub table: &'static Table,
@@ -68,6 +70,9 @@ impl Options {
     fn with(&self, option: &Opt, text: &str) -> Result<Draft, OptionError> {
         if READ_ONLY.contains(&option.means) {
             return Err(OptionError::Refused(format!("cli_filter cannot set --{}", option.long)));
+        }
+        if self.source == Source::Filter && ONLY_DEFAULTS.contains(&option.means) {
+            return Err(OptionError::Refused(format!("cli_filter can set --{} only as a default", option.long)));
         }
         if option.refusal().is_some() {
             return Err(OptionError::NotBuilt(option.long.to_owned()));
