@@ -26,6 +26,8 @@ expect '6 0 1' "$OUT"
 output -N1 -n2 --gpus-per-task=1 --tres-bind=gres/gpu:none --gpu-freq=high --profile=none --stepmgr \
   --wrap 'srun printenv CUDA_VISIBLE_DEVICES'
 expect '0,1 0,1' "$OUT"
+must salloc -Q -G1 --gpu-freq=low sh -c 'srun true; srun --gpu-freq=high --profile=task true'
+expect 'srun: warning: --gpu-freq=high is not carried out: the frequency of GPUs is not changed' "$(grep warning <<<"$ERR")"
 output -N2 -x n3 --wrap "srun sleep 100 & srun \$OMPI_MCA_plm_slurm_args --ntasks-per-node=1 echo daemon"
 expect_part 'daemon daemon' "$OUT"
 

@@ -18,6 +18,7 @@ impl Draft {
         });
         let reporter = Reporter { verbosity: -i8::from(self.client.quiet), ..reporter };
         self.take_task_hosts()?;
+        self.warn_of_job_options(site, reporter);
         self.hints_without_effect().for_each(|hint| reporter.info(&format!("warning: {hint} has no effect")));
         self.check_spec_resources(site, reporter);
         if !self.client.gpus_per_node.is_empty() && gpu_count(&self.client.gres) != 0 {

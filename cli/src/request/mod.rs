@@ -23,6 +23,7 @@ mod hint;
 mod input;
 mod launch;
 mod line;
+mod missing_effects;
 pub(crate) mod new_config;
 pub(crate) mod plugins;
 pub(crate) mod purge;

@@ -170,6 +170,7 @@ fn change_placement(update: &mut UpdateJob, member: &Member<'_>, warnings: &mut 
 impl Reader<'_> {
     fn read(&mut self, member: &Member<'_>) -> Result<(), Problem> {
         let (job, warnings) = (&mut self.job, &mut *self.warnings);
+        further_members::warn_of_missing_effect(member, self.config, warnings);
         match member.key {
             "script" => job.script = member.text(warnings)?,
             "environment" => job.environment = variables(member, warnings)?,

@@ -1,11 +1,13 @@
 //! Members of a job's description that have another form than their option of sbatch, or no option.
 
 use jiff::tz::TimeZone;
+use muster_dialect::conf::Config;
 use muster_dialect::tres::{GpuBind, GresRequest};
 use muster_proto::durable::{JobSpec, RLimit, Request};
 
 use super::field::Input;
 use super::member::{Amount, Member, Warnings};
+use super::missing_effects::missing_effect;
 use super::table::by_option;
 use crate::note::Problem;
 
@@ -51,6 +53,20 @@ pub(super) fn read(job: &mut JobSpec, member: &Member<'_>, warnings: &mut Warnin
         _ => return Ok(false),
     }
     Ok(true)
+}
+
+/// Warns of a member whose option Slurm would carry out on this site, and Muster does not.
+pub(super) fn warn_of_missing_effect(member: &Member<'_>, config: &Config, warnings: &mut Warnings) {
+    let option = match member.key {
+        "mcs_label" => "mcs-label",
+        "tres_freq" => "gpu-freq",
+        "network" | "profile" => member.key,
+        _ => return,
+    };
+    let value = member.texts(&mut Warnings::default()).unwrap_or_default().join(",");
+    if let Some(why) = missing_effect(option, &value, config) {
+        warnings.add(format!("This field has no effect: {why}"), &member.path);
+    }
 }
 
 /// The CPUs that the tasks of a job need.

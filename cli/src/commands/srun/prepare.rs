@@ -129,6 +129,9 @@ impl StepDraft {
         sizing::apply(&mut spec, draft, is_inside);
         let launch = Launch::plan(draft, site, &mut spec)?;
         background::check(draft, &spec, is_inside)?;
+        if is_inside {
+            draft.warn_of_step_options(site);
+        }
         check_containment(&spec, site)?;
         check_pty(&mut spec, draft)?;
         let mut sizes = Sizes::of(draft, inside)?;
