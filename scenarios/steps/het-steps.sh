@@ -11,6 +11,8 @@ srun bash -c "$say" | sort | xargs >first
 srun bash -c "$say" : bash -c "$say" | sort | xargs >both
 srun --het-group=1 bash -c "$say" | sort | xargs >second
 echo in | srun -l --het-group=0,1 cat | sort | xargs >input
+echo in | srun -l -K0 cat : -K1 -W60 -i <(echo own) cat | sort | xargs >inputs
+srun --mpi=none : --mpi=pmi2 printenv PMI_RANK | sort | xargs >ranks
 srun -o file echo a : echo b
 srun --het-group=5 true 2>high
 srun true : true : true 2>many
@@ -24,6 +26,8 @@ expect "0/1:n1:0:$j.0" "$(cat first)"
 expect "0/3:n1:0:$j.1 1/3:n2:1:$j.1 2/3:n3:2:$j.1" "$(cat both)"
 expect "0/2:n2:0:$j.2 1/2:n3:1:$j.2" "$(cat second)"
 expect "0: in 1: in 2: in" "$(cat input)"
+expect "0: in 1: own 2: own" "$(cat inputs)" "--input of a later component"
+expect "0 1 2" "$(cat ranks)" "the last --mpi counts"
 expect "a b b ended" "$(sort file killed | xargs)"
 expect "srun: error: Requested het-group offset exceeds highest hetjob index (5 > 1)" "$(cat high)"
 expect_part "het group value of 2, but the job allocation has maximum value of 1" "$(cat many)"

@@ -1,12 +1,13 @@
 //! srun while its step runs: prints, forwards, reports, and knows when it is over.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use muster_dialect::exit_code::OUT_OF_MEMORY;
 use muster_proto::durable::StepExit;
-use muster_proto::wire::{Resize, StepMade, StepPlace, from_tasks};
+use muster_proto::wire::{self, Resize, StepMade, StepPlace, from_tasks};
 use nix::sys::signal::Signal;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
@@ -166,14 +167,28 @@ impl Console {
     fn connect(&mut self) -> (JoinSet<()>, mpsc::Receiver<Event>) {
         self.reporter.verbose(&self.tasks.launching(&self.name()));
         let Links { running, events, controls, inputs } = self.links(Role::Owner);
-        let mut inputs: Vec<_> = inputs.into_iter().enumerate().collect();
         self.controls = controls;
-        let from = std::mem::replace(&mut self.step.streams.input, Input::Elsewhere);
-        if let Input::Mine(Some(task)) = &from {
-            inputs.retain(|(position, _)| self.tasks.is_on(*task, *position));
-        }
-        tokio::spawn(stdin::pump(from, inputs.into_iter().map(|(_, input)| input).collect()));
+        self.forward_input(inputs);
         (running, events)
+    }
+
+    /// Parts with the same `--input` share one reader, because a pipe can be read only once.
+    fn forward_input(&mut self, to_nodes: Vec<mpsc::Sender<wire::Input>>) {
+        let mut readers: BTreeMap<String, (Input, Vec<_>)> = BTreeMap::new();
+        for (position, to_node) in to_nodes.into_iter().enumerate() {
+            let streams = match self.places[position].0 {
+                0 => &mut self.step.streams,
+                part => &mut self.step.further[part - 1].1.streams,
+            };
+            let input = std::mem::replace(&mut streams.input, Input::Elsewhere);
+            let (from, receivers) = readers.entry(streams.input_option.clone()).or_insert((input, Vec::new()));
+            if !matches!(from, Input::Mine(Some(task)) if !self.tasks.is_on(*task, position)) {
+                receivers.push(to_node);
+            }
+        }
+        for (from, receivers) in readers.into_values() {
+            tokio::spawn(stdin::pump(from, receivers));
+        }
     }
 
     fn links(&self, role: Role) -> Links {

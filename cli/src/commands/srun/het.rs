@@ -12,8 +12,7 @@ use crate::connect::{Here, Reach, Reporter, Site, Variables, block_on};
 use crate::request::{Draft, Granted, Signals, X11Forwarding, give_back, het, obtain, report};
 
 /// Options that srun carries out once for the whole step. Those of the first component count.
-const OF_WHOLE_STEP: [&str; 8] =
-    ["ignore-signals", "immediate", "input", "kill-on-bad-exit", "mpi", "quit-on-interrupt", "test-only", "wait"];
+const OF_WHOLE_STEP: [&str; 4] = ["ignore-signals", "immediate", "quit-on-interrupt", "test-only"];
 
 /// Whether the command line has several components, or names one.
 pub(super) fn is_meant(lines: &[Parsed]) -> bool {
@@ -54,6 +53,19 @@ fn complete(lines: &mut [Parsed]) -> Result<(), OptionError> {
     }
     if lines.iter().any(|line| line.operands.is_empty()) {
         return Err(OptionError::Fatal("No command given to execute.".into()));
+    }
+    share_mpi(lines)
+}
+
+/// A step has one type of MPI. As in Slurm, the last `--mpi` counts, but the first component must have one too.
+fn share_mpi(lines: &mut [Parsed]) -> Result<(), OptionError> {
+    let mut options = lines.iter().flat_map(|line| &line.options);
+    let Some(last) = options.rfind(|found| found.means() == "mpi").cloned() else { return Ok(()) };
+    if !lines[0].has("mpi") {
+        return Err(OptionError::Refused("--mpi is only supported in the first heterogeneous component".into()));
+    }
+    for line in lines {
+        line.options.push(last.clone());
     }
     Ok(())
 }
@@ -216,6 +228,7 @@ impl HetRun<'_> {
         step.spec.attaches_late = is_late;
         for (_, part) in &mut step.further {
             (part.spec.attaches_late, part.spec.pty) = (is_late, step.spec.pty);
+            part.spec.kill_on_bad_exit = step.spec.kill_on_bad_exit;
         }
         step::run_in(self.site, &self.reach, step, job, &first.client, signals, self.reporter).await
     }
