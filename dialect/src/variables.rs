@@ -330,7 +330,7 @@ impl Step<'_> {
     /// For the tasks of the step, without those of its layout.
     #[must_use]
     pub fn variables(&self) -> Vec<Variable> {
-        let (id, tasks) = (self.id.to_string(), self.ntasks.to_string());
+        let (id, tasks) = (self.id.cast_signed().to_string(), self.ntasks.to_string());
         let mut out = vec![
             ("SLURM_STEP_ID", id.clone()),
             ("SLURM_STEPID", id),

@@ -101,7 +101,7 @@ impl Draft {
         }
     }
 
-    /// GPUs that were asked for: of a job, since what a step asks for is not named.
+    /// The GPUs that a job has asked for.
     pub(crate) fn name_gpus(&self, out: &mut Variables) {
         let request = &self.job.request;
         let per_task = gpu_count(&request.tres_per_task);
@@ -118,16 +118,15 @@ impl Draft {
             ("SLURM_MEM_PER_GPU", request.mem_per_gres_mib),
         ];
         counts.into_iter().filter(|(_, count)| *count != 0).for_each(|(name, count)| out.set(name, count.to_string()));
-        for (name, tres) in [
-            ("SLURM_GPUS", &request.tres_per_job),
-            ("SLURM_GPUS_PER_NODE", &self.client.gpus_per_node),
-            ("SLURM_GPUS_PER_TASK", &request.tres_per_task),
-            ("SLURM_GPUS_PER_SOCKET", &request.tres_per_socket),
-        ] {
-            if let Some(gpus) = gpus(tres) {
-                out.set(name, gpus);
-            }
-        }
+        name_gpus_of("SLURM_GPUS_PER_TASK", &request.tres_per_task, out);
+        name_gpus_of("SLURM_GPUS_PER_SOCKET", &request.tres_per_socket, out);
+        self.name_gpu_totals(out);
+    }
+
+    /// `--gpus` and `--gpus-per-node` of a job or a step.
+    pub(crate) fn name_gpu_totals(&self, out: &mut Variables) {
+        name_gpus_of("SLURM_GPUS", &self.job.request.tres_per_job, out);
+        name_gpus_of("SLURM_GPUS_PER_NODE", &self.client.gpus_per_node, out);
     }
 
     /// The variables of a job that `salloc` or `srun` asks for. The node adds the memory of a batch job.
@@ -166,10 +165,12 @@ fn forget_cpus_per_task(variables: &mut Variables) {
     variables.remove("SLURM_TRES_PER_TASK");
 }
 
-/// `a100:2` of `gres:gpu:a100:2`.
-fn gpus(tres: &str) -> Option<String> {
+/// Sets the variable to `a100:2` for `gres:gpu:a100:2`.
+fn name_gpus_of(name: &str, tres: &str, out: &mut Variables) {
     let items: Vec<&str> = tres.split(',').filter_map(|item| item.strip_prefix("gres:gpu:")).collect();
-    (!items.is_empty()).then(|| items.join(","))
+    if !items.is_empty() {
+        out.set(name, items.join(","));
+    }
 }
 
 /// A number from 3 on is an open file descriptor.

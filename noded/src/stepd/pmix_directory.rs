@@ -48,7 +48,7 @@ fn step_name(launch: &Launch) -> String {
         Some(facts) if facts.het_job_id != 0 => facts.het_job_id,
         _ => launch.job_id(),
     };
-    format!("{job_id}.{}", launch.step)
+    format!("{job_id}.{}", launch.step.cast_signed())
 }
 
 fn step_directory(launch: &Launch) -> PathBuf {

@@ -88,6 +88,10 @@ fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter)
     let drafts = drafts.into_iter().map(|draft| (draft, command.clone()));
     let (mut job, components) = het::into_jobs(drafts, &here, site).map_err(|bad| report(&bad, reporter))?;
     job.export_none = client.get_user_env || client.export.as_ref().is_some_and(crate::connect::Export::wants_login);
+    // As in Slurm, such a job does not get the limits of this shell.
+    if client.get_user_env && client.propagate.is_none() {
+        job.exec.rlimits.clear();
+    }
     if !client.open_mode_given {
         job.exec.append = site.config.job_file_append;
     }

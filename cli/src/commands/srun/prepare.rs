@@ -391,6 +391,7 @@ fn check_pty(spec: &mut StepSpec, draft: &Draft) -> Result<(), OptionError> {
             reporter.error("ioctl(TIOCGWINSZ): Inappropriate ioctl for device");
             reporter.error("Not using a pseudo-terminal, disregarding --pty option");
             spec.pty = false;
+            spec.unbuffered = true;
         }
     }
     Ok(())
@@ -408,6 +409,7 @@ fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside) -> 
         out.remove("SLURM_JOB_NAME");
     } else {
         draft.name_options(&mut out);
+        draft.name_gpu_totals(&mut out);
         if !draft.step.name.is_empty() || out.get("SLURM_JOB_NAME").is_none() {
             out.set("SLURM_JOB_NAME", spec.name.as_str());
         }
@@ -415,12 +417,15 @@ fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside) -> 
     if spec.gpu_bind.is_empty() {
         out.remove("SLURMD_TRES_BIND");
     } else {
-        out.set("SLURMD_TRES_BIND", format!("gres/gpu:{}", spec.gpu_bind));
+        for name in ["SLURM_TRES_BIND", "SLURMD_TRES_BIND"] {
+            out.set(name, format!("gres/gpu:{}", spec.gpu_bind));
+        }
     }
-    if let Inside::Job { nodes, .. } = inside
-        && spec.distribution.is_empty()
-    {
-        out.set("SLURM_DISTRIBUTION", usual_distribution(spec, nodes.unwrap_or(1)));
+    if spec.sizing().ntasks_per_gpu != 0 {
+        out.set("SLURM_NTASKS_PER_TRES", spec.sizing().ntasks_per_gpu.to_string());
+    }
+    if spec.distribution.is_empty() {
+        name_usual_distribution(draft, spec, inside, &mut out);
     }
     if spec.label {
         out.set("SLURM_LABELIO", "1");
@@ -429,6 +434,17 @@ fn environment(draft: &Draft, here: &Here, spec: &StepSpec, inside: &Inside) -> 
     out.set("SLURMD_DEBUG", if spec.narrated { "3" } else { "2" });
     out.set("SRUN_DEBUG", if draft.client.quiet { 2 } else { 3 + draft.client.verbose }.to_string());
     out
+}
+
+/// In a job of srun's own, Slurm names the distribution only if the job asks for memory.
+fn name_usual_distribution(draft: &Draft, spec: &StepSpec, inside: &Inside, out: &mut Variables) {
+    let job_nodes = match inside {
+        Inside::Job { nodes, .. } => nodes.unwrap_or(1),
+        Inside::Nothing if spec.mem_per_node_mib() != 0 || spec.mem_per_cpu_mib() != 0 => 1,
+        Inside::Nothing => return,
+    };
+    let is_sized_by_cpus = spec.cpus_per_task_set && !draft.job.request.ntasks_set && spec.ntasks_per_node == 0;
+    out.set("SLURM_DISTRIBUTION", if is_sized_by_cpus { "block" } else { usual_distribution(spec, job_nodes) });
 }
 
 /// As in Slurm, a step without `-m` shows `cyclic` if no node needs more than one task, else `block`.
