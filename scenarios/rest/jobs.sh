@@ -58,3 +58,14 @@ must_api alice POST job/submit "$(job true 'hold: true, cpu_frequency: "low", tr
 must_api alice GET "job/$(got .job_id)"
 expect '[2147483649,2155872256,"gpu:high",3]' \
   "$(got '.jobs[0] | [.cpu_frequency_maximum.number, .cpu_frequency_governor.number, .tres_freq, .cpus.number]')" "fields that are read back"
+
+# immediate, and end_time in a change
+cancel_all
+NOW_OR_NEVER=$(job 'sleep 300' 'immediate: true, required_nodes: ["n1"], shared: ["none"], time_limit: 30')
+must_api alice POST job/submit "$NOW_OR_NEVER"
+JOB=$(got .job_id)
+await_state "$JOB" RUNNING
+must_api alice POST job/submit "$NOW_OR_NEVER"
+await_end "$(got .job_id)"
+must_api alice POST "job/$JOB" "{\"end_time\": $((EPOCHSECONDS + 600))}"
+expect_match '00:(09|1[01]):..' "$(shown job "$JOB" TimeLimit)"

@@ -3,8 +3,7 @@
 # slurmrestd(8)
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
-# shellcheck disable=SC2119 # it needs no further line
-start_rest_site
+start_rest_site 'NodeSet=third Nodes=n3'
 ROOT=$(token root)
 partition() { jq -nc "{partitions: [{name: \"p\", $1}]}"; }
 
@@ -25,6 +24,8 @@ for members in 'name: "a,b"' 'name: ""' 'flags: ["PDOI"]' 'maximums: {time: -1}'
   expect 422 "$STATUS" "$members"
 done
 expect "$BEFORE" "$(scontrol -o show partition)"
+must_api "$ROOT" POST partitions "$(partition 'node_sets: "third"')"
+expect n3 "$(shown partition p Nodes)"
 must_api "$ROOT" DELETE partition/p
 api "$ROOT" DELETE partition/p
 expect_error 422 2000

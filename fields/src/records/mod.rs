@@ -12,6 +12,7 @@ mod history_filter;
 pub(crate) mod history_json;
 mod history_query;
 mod job;
+mod job_end;
 pub(crate) mod job_fields;
 mod job_files;
 pub(crate) mod job_json;

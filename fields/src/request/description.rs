@@ -17,12 +17,12 @@ use super::table::{by_json_key, by_option};
 use crate::note::Problem;
 
 /// Members that Slurm has and Muster does not. A job that needs one is refused.
-const UNSUPPORTED: &str = "allocation_node_list allocation_node_port cluster_constraint \
-    container_id container_type crontab end_time hetjob_group immediate job_id \
-    reserve_ports site_factor step_id tasks_per_board x11 x11_magic_cookie x11_target_host x11_target_port";
-/// Members that only tune, and have no effect.
-const WITHOUT_EFFECT: &str = "cpu_binding cpu_binding_flags memory_binding memory_binding_type memory_update_delay \
-    memory_update_margin profile wait_all_nodes";
+const UNSUPPORTED: &str = "cluster_constraint container_id container_type crontab hetjob_group job_id step_id \
+    x11 x11_magic_cookie x11_target_host x11_target_port";
+/// Members that give a warning. Slurm ignores most of them in a new job too.
+const WITHOUT_EFFECT: &str = "allocation_node_list allocation_node_port cpu_binding cpu_binding_flags end_time \
+    memory_binding memory_binding_type memory_update_delay memory_update_margin reserve_ports site_factor \
+    tasks_per_board";
 /// Muster takes each node for one board, and every board has a socket. So these members ask for nothing if they are 1.
 const MET_BY_ONE: [&str; 2] = ["minimum_boards_per_node", "minimum_sockets_per_board"];
 /// Words of `flags` that describe a job and ask for nothing. Clients copy them from a job that they have read.
@@ -124,6 +124,16 @@ pub fn described_change(description: &Member<'_>, now_ms: u64, warnings: &mut Wa
                 change_placement(&mut update, &member, warnings)?;
                 continue;
             }
+            // The time limit that it stands for depends on the job, which only the caller can look up.
+            ("end_time", _) => continue,
+            ("site_factor", _) if !member.is_empty() => {
+                if let Some(number @ 1..) = member.count(warnings)? {
+                    // slurmrestd takes the factor plus 2^31.
+                    let factor = i32::MIN.wrapping_add_unsigned(number);
+                    update.set(JobField::SiteFactor, |job| job.policy.site_factor = factor);
+                }
+                continue;
+            }
             ("flags", _) if is_whole => continue,
             ("group_id" | "mcs_label" | "user_id", _) if is_whole => {
                 warnings.add("This field of a job stays as it is".to_owned(), &member.path);
@@ -215,7 +225,13 @@ impl Reader<'_> {
                 self.set(member, option("mail-type"), Some(&words))?;
             }
             "flags" | "shared" => member.texts(warnings)?.iter().try_for_each(|word| self.set_flag(member, word))?,
-            key if WITHOUT_EFFECT.split_whitespace().any(|known| known == key) => {}
+            "immediate" => job.spec.timing.immediate = member.flag(warnings)?,
+            "profile" | "wait_all_nodes" => {}
+            key if WITHOUT_EFFECT.split_whitespace().any(|known| known == key) => {
+                if member.value != 0 {
+                    warnings.add("This field has no effect on a new job".to_owned(), &member.path);
+                }
+            }
             // `distribution_plane_size` says it all.
             "distribution" if member.value.as_str().is_some_and(|it| it.eq_ignore_ascii_case("plane")) => {}
             _ if !member.is_empty() && further_members::read(&mut job.spec, member, warnings)? => {}
@@ -244,6 +260,10 @@ impl Reader<'_> {
             self.job.spec.kill_on_invalid_dependency = true;
             return Ok(());
         }
+        if word.eq_ignore_ascii_case("NO_KILL_INVALID_DEPENDENCY") {
+            self.job.spec.outlasts_invalid_dependency = true;
+            return Ok(());
+        }
         if DESCRIPTIVE_FLAGS.split_whitespace().any(|known| known.eq_ignore_ascii_case(word)) {
             return Ok(());
         }
@@ -269,7 +289,12 @@ impl Reader<'_> {
             let (start, end) = (if is_for_script { "B:" } else { "" }, delay_s.map(|seconds| format!("@{seconds}")));
             self.set(description, option("signal"), Some(&format!("{start}{signal}{}", end.unwrap_or_default())))?;
         }
+        let JobSpec { timing, policy, .. } = &self.job.spec;
+        if timing.immediate && (policy.hold || timing.begin_ms != 0) {
+            return Err(refused(description, OptionError::Submission(errno::ESLURM_CAN_NOT_START_IMMEDIATELY)));
+        }
         let request = &mut self.job.spec.request;
+        further_members::assume_one_gpu(request);
         let notes =
             complete(request, &self.config.gres_types).and_then(|first| Ok([first, count_required_nodes(request)?]));
         for note in notes.map_err(|why| refused(description, why))?.into_iter().flatten() {
@@ -384,6 +409,21 @@ mod tests {
         for (key, value) in [("clusters", json!("other")), ("minimum_boards_per_node", json!(2))] {
             assert_eq!(read(&json!({ key: value })).err(), Some((2036, format!("#/{key}/"))));
         }
+    }
+
+    #[test]
+    fn a_member_acts_or_gives_a_warning() {
+        let description = json!({
+            "flags": ["NO_KILL_INVALID_DEPENDENCY"], "immediate": true, "ntasks_per_tres": 2,
+            "cpu_binding": "0", "end_time": 0, "profile": ["TASK"], "site_factor": 5, "tres_freq": "gpu:high",
+        });
+        let (DescribedJob { spec, .. }, warnings) = read(&description).unwrap();
+        assert!(spec.outlasts_invalid_dependency && spec.timing.immediate);
+        assert_eq!(
+            (spec.request.ntasks, &spec.request.tres_per_job[..], spec.policy.site_factor),
+            (2, "gres:gpu:1", 0)
+        );
+        assert_eq!(warnings, ["#/cpu_binding/", "#/site_factor/", "#/tres_freq/"]);
     }
 
     #[test]

@@ -69,6 +69,16 @@ pub(super) fn warn_of_missing_effect(member: &Member<'_>, config: &Config, warni
     }
 }
 
+/// As in slurmrestd, `ntasks_per_tres` without any other count asks for the tasks of one GPU.
+pub(super) fn assume_one_gpu(request: &mut Request) {
+    let tasks = request.options().ntasks_per_gpu;
+    let has_devices = !request.tres_per_job.is_empty() || !request.tres_per_node.is_empty();
+    if tasks != 0 && !has_devices && request.ntasks == 0 && request.min_nodes == 0 {
+        request.ntasks = tasks;
+        request.ntasks_set = true;
+    }
+}
+
 /// The CPUs that the tasks of a job need.
 pub(crate) fn cpus_of_tasks(request: &Request) -> u32 {
     let by_nodes = request.min_nodes.max(1).saturating_mul(request.ntasks_per_node.max(1));

@@ -67,7 +67,8 @@ pub fn described(
         return Err(description.problem(errno::ESLURM_INVALID_PARTITION_NAME, why));
     }
     let update = UpdatePartition { name, create, ..UpdatePartition::default() };
-    let mut reader = Reader { update, exclusive: None, known, warnings };
+    let names_nodes = description.value["nodes"]["configured"].is_string();
+    let mut reader = Reader { update, exclusive: None, names_nodes, known, warnings };
     members.iter().try_for_each(|member| reader.add(member.key, member))?;
     if let Some(exclusive) = reader.exclusive {
         exclusive.set(&mut reader.update, known);
@@ -85,6 +86,8 @@ pub(super) fn without_sign(list: &str) -> Option<(&'static str, String)> {
 struct Reader<'a> {
     update: UpdatePartition,
     exclusive: Option<Exclusive>,
+    /// The description has a list of nodes, which wins over its `node_sets`.
+    names_nodes: bool,
     known: &'a [PartitionInfo],
     warnings: &'a mut Warnings,
 }
@@ -131,6 +134,7 @@ impl Reader<'_> {
             _ if member.is_empty() => {}
             "flags" => member.texts(self.warnings)?.iter().try_for_each(|flag| self.flag(flag, member))?,
             "cpus/task_binding" => self.cpu_bind(member)?,
+            "node_sets" if !self.names_nodes => self.text("Nodes", member)?,
             "partition/exclusive" => self.exclusive(member)?,
             "partition/oversubscribe" => self.text("OverSubscribe", member)?,
             "partition/state" => self.state(member)?,

@@ -63,6 +63,7 @@ fn set(job: &mut JobSpec, input: &Input<'_>, all: &Parsed, config: &Config) -> R
         ("hint", _) if BEFORE_HINT.iter().any(|name| all.last(name).is_some()) => {}
         ("hint", hint) => job.request.threads_per_core = threads_of_hint(hint)?,
         ("kill-on-invalid-dep", "yes") => job.kill_on_invalid_dependency = true,
+        ("kill-on-invalid-dep", "no") => job.outlasts_invalid_dependency = true,
         ("clusters", name) if name == config.cluster_name => {}
         // They ask for what happens anyway, or change only what sbatch prints.
         ("export", "ALL") | ("wait-all-nodes" | "ignore-pbs" | "parsable" | "quiet" | "verbose", _) => {}

@@ -8,7 +8,7 @@ use muster_fields::Problem;
 use muster_fields::json::{self, Writer};
 use muster_fields::records::{Job, PackedJobs};
 use muster_fields::request::{Member, described_change, target};
-use muster_proto::durable::{JobTarget, RequeueJob};
+use muster_proto::durable::{JobField, JobTarget, RequeueJob};
 use muster_proto::wire::{ListJobs, reply, request};
 use serde_json::{Value as Json, json};
 use tokio::time::Instant;
@@ -73,6 +73,9 @@ pub(super) async fn states(call: &mut RestCall) -> Result<Answer, Problem> {
 
 pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
     let mut update = described_change(&Member::root(&call.body), call.now_ms(), &mut call.warnings)?;
+    if let Some(limit_s) = limit_of_end_time(call).await? {
+        update.set(JobField::TimeLimit, |spec| spec.timing.time_limit_s = Some(limit_s));
+    }
     if update.fields.is_empty() {
         return Err(invalid_query("No changes specified", "#/"));
     }
@@ -81,6 +84,22 @@ pub(super) async fn update(call: &mut RestCall) -> Result<Answer, Problem> {
         done.message.lines().for_each(|line| call.warnings.add(line.to_owned(), "#/"));
     }
     Ok(Answer::new(no_results))
+}
+
+/// The time limit that the member `end_time` of a change stands for, seconds.
+async fn limit_of_end_time(call: &mut RestCall) -> Result<Option<u32>, Problem> {
+    let members = Member::root(&call.body).members()?;
+    let Some(member) = members.iter().find(|it| it.key == "end_time" && !it.is_empty()) else { return Ok(None) };
+    let Some(end_s @ 1..) = member.count(&mut call.warnings)? else { return Ok(None) };
+    let question = ListJobs { targets: vec![target_of(&call.name)?], max_rows: 1, ..ListJobs::default() };
+    let jobs = packed(call, question, "Unable to query the job").await?;
+    let refused = |error| Problem::new(error, "Job update requested failed", "#/end_time/");
+    if jobs.is_empty() {
+        return Err(refused(errno::ESLURM_INVALID_JOB_ID));
+    }
+    let mut reader = jobs.reader(false);
+    let job = reader.get(0).map_err(|_| unexpected())?;
+    job.limit_until(u64::from(end_s) * 1_000).map(Some).map_err(refused)
 }
 
 pub(super) fn no_results(out: &mut Writer<'_>) {

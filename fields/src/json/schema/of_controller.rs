@@ -44,11 +44,13 @@ pub(super) const COMPONENTS: &[Component] = &[
     declared(
         "job_desc_msg",
         "A new job, or a change of one. A batch job needs `script`, `current_working_directory` and `environment` \
-         (NAME=VALUE). `argv` begins with the script's name. `maximum_cpus`, `profile`, `wait_all_nodes`, \
+         (NAME=VALUE). `argv` begins with the script's name. `end_time` and `site_factor` act only in a change. \
+         `allocation_node_…`, `reserve_ports`, `tasks_per_board`, `maximum_cpus`, `profile`, `wait_all_nodes`, \
          `cpu_binding…`, `memory_binding…` and `memory_update_…` have no effect. A member of slurmrestd that is missing here is refused by name.",
         "array,clusters,current_working_directory,group_id,kill_warning_signal,script,tres_freq,user_id:text \
          argv,environment:string_array flags,kill_warning_flags,mail_type,profile,shared:words \
-         kill_on_node_fail,requeue,wait_all_nodes:flag \
+         immediate,kill_on_node_fail,requeue,wait_all_nodes:flag \
+         allocation_node_list:text allocation_node_port,end_time,reserve_ports,site_factor,tasks_per_board:int \
          container,cpu_binding,cpus_per_tres,memory_binding,memory_per_tres,tres_bind:text spank_environment:string_array \
          cpu_binding_flags,memory_binding_type:words delay_boot,wait_for_switch:int \
          distribution_plane_size:uint16 required_switches:uint32 \

@@ -1,7 +1,6 @@
 //! `scontrol update JobId=ID Key=Value…`, and the same with `JobName=NAME [UserId=USER]`.
 
 use muster_dialect::errno::{self, SlurmError};
-use muster_dialect::state::JobState;
 use muster_dialect::{abbreviation, jobid};
 use muster_fields::records::Job;
 use muster_fields::request::{Input, by_key, target};
@@ -70,7 +69,7 @@ fn selected(reach: &Reach, selection: &[&Pair]) -> Result<Vec<jobid::JobSpec>, S
 async fn send(control: &Control, reach: &Reach, mut update: UpdateJob, end_ms: Option<u64>) -> Result<(), String> {
     let target = update.target.clone().unwrap_or_default();
     if let Some(end_ms) = end_ms {
-        let limit_s = limit_until(&first_job(reach, &target).await?, end_ms).map_err(|error| error.to_string())?;
+        let limit_s = first_job(reach, &target).await?.limit_until(end_ms).map_err(|error| error.to_string())?;
         update.set(JobField::TimeLimit, |spec| spec.timing.time_limit_s = Some(limit_s));
     }
     if update.fields().any(|field| field == JobField::ArrayThrottle)
@@ -91,15 +90,6 @@ async fn first_job(reach: &Reach, target: &JobTarget) -> Result<Job, String> {
     let question = ListJobs { targets: vec![target.clone()], max_rows: 1, ..ListJobs::default() };
     let list = reach.client.jobs(question).await.map_err(|refusal| refusal.text)?;
     Job::all(list.jobs, list.now_ms, "").pop().ok_or_else(|| errno::ESLURM_INVALID_JOB_ID.to_string())
-}
-
-/// The time limit with which a running job ends at `end_ms`, seconds.
-fn limit_until(job: &Job, end_ms: u64) -> Result<u32, SlurmError> {
-    if !matches!(job.status().base, JobState::Running | JobState::Suspended) {
-        return Err(errno::ESLURM_JOB_NOT_RUNNING);
-    }
-    let limit_s = end_ms.checked_sub(job.now_ms).map(|left_ms| (job.info.run_ms + left_ms).div_ceil(1_000).max(1));
-    limit_s.and_then(|limit_s| u32::try_from(limit_s).ok()).ok_or(errno::ESLURM_INVALID_TIME_VALUE)
 }
 
 enum Set {
