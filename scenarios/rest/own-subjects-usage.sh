@@ -25,3 +25,12 @@ for query in since=0 until=0 since=-1 until=99999999999999999999 period=week tre
   api "$ROOT" GET "usage?$query"
   expect_error 422 9202 "$query"
 done
+
+# The associations of slurmdb have the same sums. The account "closed" is deleted.
+API=/slurmdb/v0.0.45 PERIOD='usage_start=2024-02-01&usage_end=2024-05-01'
+must_api "$ROOT" GET "associations?Include%20usage=true&$PERIOD"
+expect "$(sreport -nP -t seconds cluster AccountUtilizationByUser start=2024-02-01 end=2024-05-01 format=account,login,used |
+  grep -v ^closed | sort)" \
+  "$(got '.associations[] | "\(.account)|\(.user)|\(.accounting[] | select(.TRES.type == "cpu").allocated.seconds)"' | sort)"
+must_api "$ROOT" GET "associations?$PERIOD"
+expect '[]' "$(got '[.associations[].accounting[]]')" "without the flag"

@@ -5,6 +5,7 @@ use muster_proto::durable::{Limit, LimitKind};
 use serde_json::{Value as Json, json};
 
 use super::shape::{bound, optional, tres};
+use super::usage::usage_of;
 use super::writer::Writer;
 use crate::accounts::texts::settings::signed;
 use crate::records::{AccountingLine, Share, admin_level};
@@ -106,8 +107,8 @@ pub fn users(out: &mut Writer<'_>, lines: &[AccountingLine], cluster: &str) {
 }
 
 pub fn associations(out: &mut Writer<'_>, lines: &[AccountingLine]) {
-    let all = lines.iter().filter_map(|line| Some((line.association.as_ref()?, &*line.cluster)));
-    out.key("associations").list(all, |out, (it, cluster)| {
+    let all = lines.iter().filter_map(|line| Some((line.association.as_ref()?, line)));
+    out.key("associations").list(all, |out, (it, line)| {
         let row = &it.row;
         let association = json!({
             // As in Slurm.
@@ -115,7 +116,7 @@ pub fn associations(out: &mut Writer<'_>, lines: &[AccountingLine]) {
             "account": row.account,
             "user": row.user,
             "partition": row.partition,
-            "cluster": cluster,
+            "cluster": &*line.cluster,
             "parent_account": it.parent,
             "lineage": it.lineage,
             "is_default": it.is_default,
@@ -125,7 +126,7 @@ pub fn associations(out: &mut Writer<'_>, lines: &[AccountingLine]) {
             "qos": row.qos.as_ref().map(signed).unwrap_or_default().split_terminator(',').collect::<Json>(),
             "default": { "qos": row.default_qos },
             "comment": row.comment,
-            "accounting": [],
+            "accounting": usage_of(line),
         });
         out.tree(&with_limits(association, OF_ASSOCIATION, &row.limits, out.tres));
     });

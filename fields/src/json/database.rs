@@ -8,6 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::lists::ControllerPing;
 use super::shape::tres;
+use super::usage::usage_of;
 use super::writer::Writer;
 use crate::records::AccountingLine;
 use crate::value::Value;
@@ -80,9 +81,14 @@ pub fn wckeys(out: &mut Writer<'_>, lines: &[AccountingLine]) {
     out.key("wckeys").list(lines, |out, line| {
         let user = line.user.as_deref().map_or("", |user: &UserRow| &user.name);
         let (id, name) = (cell(line, "ID"), cell(line, "WCKey"));
-        out.tree(
-            &json!({ "accounting": [], "cluster": &*line.cluster, "id": id, "name": name, "user": user, "flags": [] }),
-        );
+        out.tree(&json!({
+            "accounting": usage_of(line),
+            "cluster": &*line.cluster,
+            "id": id,
+            "name": name,
+            "user": user,
+            "flags": [],
+        }));
     });
 }
 
@@ -139,7 +145,7 @@ fn age(text: &str, is_archived: bool) -> Json {
     json!({ "set": count.is_some(), "hours": of('h'), "days": of('d'), "months": of('m'), "archive": is_archived })
 }
 
-fn cell(line: &AccountingLine, title: &str) -> Json {
+pub(super) fn cell(line: &AccountingLine, title: &str) -> Json {
     match line.cells.iter().find(|(known, _)| *known == title) {
         Some((_, Value::Text(text))) => Json::from(&**text),
         Some((_, Value::Number(number))) => Json::from(*number),

@@ -20,6 +20,7 @@ mod schema;
 mod selection;
 pub(crate) mod shape;
 mod statistics;
+mod usage;
 mod writer;
 
 pub use accounting::{accounts, associations, qos, shares, users};
@@ -37,4 +38,5 @@ pub use lists::{
 pub use schema::{schema_reference, schemas};
 pub use selection::{Fields, Selection};
 pub use statistics::statistics;
+pub use usage::add_usage;
 pub use writer::{Notation, Writer};

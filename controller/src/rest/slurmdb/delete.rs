@@ -83,6 +83,7 @@ fn check_filters(call: &RestCall, filters: &[Filter]) -> Result<(), Problem> {
     for (name, value) in &call.query {
         let why = match filters.iter().find(|(known, ..)| known.eq_ignore_ascii_case(name)) {
             None | Some((_, Effect::Ignored, _)) => "This deletion has no such filter",
+            Some((known, Effect::Usage, _)) if call.flag(known)? => "A deletion returns no usage",
             Some(_) if value.split(',').any(str::is_empty) => "A filter of a deletion must not be empty",
             Some(_) => continue,
         };

@@ -16,21 +16,23 @@ pub(super) enum Effect {
     Values(Key),
     Flag(Key),
     Ignored,
+    /// A flag that adds the usage to a list.
+    Usage,
     /// A flag that must not be true.
     Refused,
 }
 
 pub(super) const NO_EFFECT: &str = "Has no effect.";
-const NO_USAGE: &str = "Not supported: sreport has the usage.";
 const NO_USERS_AS_COORDINATORS: &str = "Not supported: coordinators are named one by one.";
 const CLUSTER: Filter = ("cluster", Values(Key::Clusters), "Only these clusters.");
 const FORMAT: Filter = ("format", Ignored, NO_EFFECT);
 const ID: Filter = ("id", Values(Key::Ids), "Only these ids.");
 const NAME: Filter = ("name", Values(Key::Names), "Only these names.");
 const DESCRIPTION: Filter = ("description", Values(Key::Descriptions), "Only those with one of these descriptions.");
-const USAGE_START: Filter = ("usage_start", Ignored, NO_EFFECT);
-const USAGE_END: Filter = ("usage_end", Ignored, NO_EFFECT);
-const WITH_USAGE: Filter = ("with_usage", Refused, NO_USAGE);
+const USAGE_START: Filter = ("usage_start", Ignored, "The start of the usage in a list. Default: yesterday.");
+const USAGE_END: Filter = ("usage_end", Ignored, "The end of the usage in a list. Default: last midnight.");
+const WITH_USAGE: Filter =
+    ("with_usage", Effect::Usage, "true: fill `accounting` in a list, with one sum for each resource.");
 const WITH_ASSOCIATIONS: Filter = ("with_assocs", Flag(Key::WithAssociations), "true: fill `associations`.");
 const WITH_COORDINATORS: Filter = ("with_coords", Flag(Key::WithCoordinators), "true: fill `coordinators`.");
 const WITH_DELETED: Filter = ("with_deleted", Flag(Key::WithDeleted), "true: also deleted records.");
@@ -110,10 +112,10 @@ pub(super) const CLUSTERS: [Filter; 11] = [
     ("flags", Ignored, NO_EFFECT),
     FORMAT,
     ("rpc_version", Values(Key::Versions), "Only those with one of these protocol versions."),
-    USAGE_END,
-    USAGE_START,
+    ("usage_end", Ignored, NO_EFFECT),
+    ("usage_start", Ignored, NO_EFFECT),
     ("with_deleted", Ignored, NO_EFFECT),
-    WITH_USAGE,
+    ("with_usage", Ignored, NO_EFFECT),
     ("update_time", Ignored, NO_EFFECT),
 ];
 
@@ -161,7 +163,7 @@ pub(super) fn conditions(call: &RestCall, filters: &[Filter]) -> Result<Conditio
             Values(key) => conditions.add(key, call.parameters(name).map(|text| value(key, text)).collect()),
             Flag(key) if call.flag(name)? => conditions.add(key, Vec::new()),
             Refused if call.flag(name)? => return Err(unsupported(name, description)),
-            Flag(_) | Refused | Ignored => {}
+            Flag(_) | Refused | Ignored | Effect::Usage => {}
         }
     }
     Ok(conditions)

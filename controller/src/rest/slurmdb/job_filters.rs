@@ -128,7 +128,7 @@ fn filter(call: &RestCall, qos: Vec<String>) -> Result<RunFilter, Problem> {
     })
 }
 
-fn time_ms(call: &RestCall, key: &str) -> Result<Option<u64>, Problem> {
+pub(super) fn time_ms(call: &RestCall, key: &str) -> Result<Option<u64>, Problem> {
     let time_ms = |text: &str| match text.parse::<u32>() {
         Ok(seconds) => Some(u64::from(seconds) * 1_000),
         Err(_) => past_ms(text, call.now_ms(), &time_zone()),

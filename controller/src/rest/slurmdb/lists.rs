@@ -6,8 +6,9 @@ use muster_fields::accounts::{Conditions, Directory, Key, lines};
 use muster_fields::records::AccountingLine;
 use muster_fields::{Problem, json};
 
-use super::filters::{self, Filter};
+use super::filters::{self, Effect, Filter};
 use super::source::{warn_if_empty, with_directory};
+use super::usage::with_usage;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query};
 
@@ -90,6 +91,11 @@ async fn found(
     let mut all = with_directory(call, with_deleted, move |directory| lines(directory, &conditions)).await?;
     if with_deleted {
         all = with_directory(call, false, |present| mark_deleted(all, present)).await?;
+    }
+    if let Some((name, ..)) = filters.iter().find(|(_, effect, _)| matches!(effect, Effect::Usage))
+        && call.flag(name)?
+    {
+        all = with_usage(call, all).await?;
     }
     warn_if_empty(call, subject, all.len());
     Ok(all)

@@ -14,5 +14,6 @@ mod lists;
 mod posted_query;
 mod source;
 mod table;
+mod usage;
 
 pub(super) use table::OPERATIONS;
