@@ -39,6 +39,8 @@ slurm.to_yaml = native.to_json
 local function jobs(ids)
   local all, places, columns, record = {}, {}, {}, {}
   function record.__index(job, key)
+    -- The scripts of all jobs would be too large.
+    if key == 'script' then return (checked(native.read('job_script', format('%d', places[job] - 1)))) end
     columns[key] = columns[key] or checked(native.read('jobs', tostring(key))) or {}
     return columns[key][places[job]]
   end

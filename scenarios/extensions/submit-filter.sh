@@ -105,3 +105,17 @@ submit root -H --mem=600
 expect main "$(job_values Partition)"
 run batch bob -H
 expect "1 sbatch: error: Reached jobs per hour limit" "$RC $(head -1 <<<"$ERR")"
+
+# The script of another job, and the associations of a reservation.
+submit_filter <<'END'
+function slurm_job_submit(j)
+  if j.comment then slurm.log_user('%s %s', slurm.jobs[j.comment].script:match('echo %a+'), slurm.reservations.hers.assoc_list) end
+end
+function slurm_job_modify(_, job) note(job.script:sub(1, 2)) end
+END
+use_plugins lua
+add_reservation hers StartTime=now+9days Duration=5 Nodes=n1 Users=alice Accounts=physics
+submit alice -H --comment="$(new_job alice -H --wrap 'echo other')"
+expect "sbatch: echo other ,$(sacctmgr -nP show assoc user=alice account=physics format=id)," "$ERR"
+must as alice scontrol update job="$JOB" comment=x
+expect_part '#!' "$(noted)" "the script of a job that is changed"

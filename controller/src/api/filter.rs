@@ -6,7 +6,7 @@ use futures::FutureExt;
 use muster_dialect::{errno, raw};
 use muster_fields::records::Job;
 use muster_fields::script::JobDescription;
-use muster_model::cluster::Outcome;
+use muster_model::cluster::{Feature, Outcome};
 use muster_proto::durable::{Answer, JobTarget, SubmitJob, UpdateJob};
 use muster_proto::wire::ListJobs;
 
@@ -16,7 +16,7 @@ use crate::filters::{Chain, Subject, job_records};
 use crate::request::Refusal;
 use crate::services::buffers::BufferScript;
 use crate::services::filter_memory::Verdict;
-use crate::views::stored;
+use crate::views::queued_script;
 
 /// Records of an array among which a change looks for one that has not ended.
 const RECORDS_MAX: u32 = 1_000;
@@ -28,7 +28,15 @@ impl Call<'_> {
         let Some(chain) = self.filters().await? else { return Ok(job) };
         let config = chain.config.clone();
         let verdict = self.verdict(chain, Subject::of_job(self.caller.uid, &job), number).await?;
-        verdict.into_job(job, &config.conf.gres_types)
+        let has_asked = job.spec.iter().chain(&job.components).any(|spec| spec.outlasts_invalid_dependency);
+        let mut job = verdict.into_job(job, &config.conf.gres_types)?;
+        // Until an upgrade is finished, a filter's `NO_KILL_INV_DEP` would make the leader refuse each job.
+        if !has_asked && !self.has(Feature::InvalidDependencyKept) {
+            for spec in job.spec.iter_mut().chain(&mut job.components) {
+                spec.outlasts_invalid_dependency = false;
+            }
+        }
+        Ok(job)
     }
 
     pub(super) async fn filter_update(&self, update: UpdateJob) -> Result<UpdateJob, Refusal> {
@@ -112,8 +120,7 @@ impl Call<'_> {
         if task.is_some() {
             (job.row.array_task, job.row.pending_tasks) = (task, Vec::new());
         }
-        // The script of a job that has ended may be gone.
-        let script = stored(self.member, job.spec.identity.uid, job.spec.script.as_ref()).unwrap_or_default();
+        let script = queued_script(self.member, job.row.sluid);
         job.stored_script = raw::text(&script).into_owned();
         Ok(job)
     }

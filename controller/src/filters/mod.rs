@@ -7,6 +7,7 @@ mod chain;
 mod job_files;
 mod objects;
 mod records;
+mod reserved_associations;
 mod verdict;
 
 pub(crate) use chain::{Chain, Subject};

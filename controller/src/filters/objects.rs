@@ -12,6 +12,7 @@ use super::chain::{Chain, Subject};
 use super::records::{self, PARTITION, job_records};
 use crate::services::filter_memory::Verdict;
 use crate::services::script::{Objects, one_line};
+use crate::views::queued_script;
 
 /// Warnings about one request.
 const WARNINGS_MAX: usize = 16;
@@ -38,6 +39,7 @@ impl Objects for FilterCall<'_> {
             (_, _, Some(_)) => None,
             ("slurm", "jobs", _) => Some(self.job_ids().await?),
             ("jobs", _, _) => self.job_column(key.clone()).await?,
+            ("job_script", _, _) => self.job_script(&key),
             ("slurm", "reservations", _) => Some(records::reservations(member)),
             ("qos_priority", _, _) => {
                 Some(member.local.read(|it| it.accounting.qos.get(&key).map(|qos| qos.row.priority)).into())
@@ -108,6 +110,13 @@ impl FilterCall<'_> {
     async fn job_ids(&mut self) -> Result<ScriptValue, String> {
         self.jobs = job_records(self.chain, ListJobs::default()).await.ok_or("this controller is stopping")?.into();
         Ok(ScriptValue::list(1, self.jobs.iter().map(|job| job.row.job_id.to_string().as_str().into())))
+    }
+
+    /// `index`: the place of the job in `slurm.jobs`.
+    fn job_script(&self, index: &str) -> Option<ScriptValue> {
+        let job = self.jobs.get(index.parse::<usize>().ok()?)?;
+        let script = queued_script(&self.chain.member, job.row.sluid);
+        Some(if script.is_empty() { Nil } else { ScriptValue::Text(script.to_vec()) })
     }
 
     async fn job_column(&self, name: String) -> Result<Option<ScriptValue>, String> {

@@ -15,6 +15,7 @@ use muster_proto::durable::{Identity, Policy, ReservationFlag};
 use muster_proto::wire::{ListJobs, ReservationInfo};
 
 use super::chain::Chain;
+use super::reserved_associations::ReservedAssociations;
 use crate::context::ReplicaContext;
 use crate::request::Visibility;
 use crate::views::{self, ListedJob};
@@ -168,13 +169,15 @@ pub(super) fn of_accounts(member: &ReplicaContext, user: &Identity, policy: &Pol
 /// `slurm.reservations`
 pub(super) fn reservations(member: &ReplicaContext) -> ScriptValue {
     let (all, inventory) = member.local.read(|cluster| (cluster.reservations.in_force().clone(), cluster.inventory()));
-    ScriptValue::record(
-        all.iter()
-            .map(|it| (it.row.name.as_str(), reservation(views::reservation_info(it, &inventory, member.now_ms())))),
-    )
+    let accounting = member.local.read(|cluster| cluster.accounting.clone());
+    let associations = ReservedAssociations::new(&accounting, all.iter().map(|it| &it.row));
+    ScriptValue::record(all.iter().map(|it| {
+        let info = views::reservation_info(it, &inventory, member.now_ms());
+        (it.row.name.as_str(), reservation(info, &associations.list(&it.row)))
+    }))
 }
 
-fn reservation(ReservationInfo { row, nodes, node_count, .. }: ReservationInfo) -> ScriptValue {
+fn reservation(ReservationInfo { row, nodes, node_count, .. }: ReservationInfo, associations: &str) -> ScriptValue {
     let row = row.unwrap_or_default();
     let list = |names: Vec<&String>, excludes: bool| {
         let signed = names.into_iter().map(|name| if excludes { format!("-{name}") } else { name.clone() });
@@ -183,6 +186,7 @@ fn reservation(ReservationInfo { row, nodes, node_count, .. }: ReservationInfo) 
     let flags: u64 = RESERVATION_BITS.iter().map(|(flag, bit)| u64::from(has_flag(&row, *flag)) << bit).sum();
     ScriptValue::record([
         ("accounts", list(row.accounts.iter().collect(), row.excludes_accounts)),
+        ("assoc_list", ScriptValue::text(associations)),
         ("comment", ScriptValue::text(&row.comment)),
         ("duration", (row.length_ms / 60_000).into()),
         ("end_time", (row.end_ms / 1_000).into()),

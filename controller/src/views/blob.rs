@@ -12,3 +12,9 @@ pub(crate) fn stored(member: &ReplicaContext, uid: u32, reference: Option<&BlobR
     let found = member.local.replica.blob(&key).map_err(|why| why.to_string())?;
     found.ok_or_else(|| "the job's script or environment is not stored".to_owned())
 }
+
+/// The script of a job in the queue, which its listed row does not name. Empty if the job or its script is gone.
+pub(crate) fn queued_script(member: &ReplicaContext, sluid: u64) -> Bytes {
+    let Some(job) = member.local.read(|cluster| cluster.jobs.get(sluid).cloned()) else { return Bytes::new() };
+    stored(member, job.spec().identity.uid, job.spec().script.as_ref()).unwrap_or_default()
+}

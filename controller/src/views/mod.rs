@@ -60,7 +60,7 @@ pub(crate) use accounting::{accounting, accounting_plan};
 pub(crate) use adoptions::adoptions;
 pub(crate) use audit::audit;
 pub(crate) use automation::{automation, lease_terms};
-pub(crate) use blob::stored;
+pub(crate) use blob::{queued_script, stored};
 pub(crate) use buffers::buffers;
 pub(crate) use completions::Completions;
 pub(crate) use config::{config_text, config_versions};

@@ -1,11 +1,12 @@
 //! `job_desc`: a new job or a change of one, before any default. Submit filters read and write it.
 
+use muster_dialect::errno;
 use muster_proto::durable::{JobField, JobKind, JobSpec, UpdateJob};
 
 use super::description_fields::{DescriptionField, FIELDS, Setter, set_options};
 use super::value::ScriptValue::{self, Integer};
 use super::value::{INFINITE, NO_VAL, NO_VAL64};
-use crate::request::{OptionError, complete, count_required_nodes};
+use crate::request::{OptionError, complete, count_required_nodes, cpus_of_tasks};
 
 #[derive(Clone, Debug)]
 pub struct JobDescription {
@@ -16,6 +17,8 @@ pub struct JobDescription {
     changed_limit_s: Option<u32>,
     /// Input, output and error of srun. They belong to its step, so filters neither see nor change them.
     step_files: Option<[String; 3]>,
+    /// `max_cpus`, which is checked after the last filter and is not stored.
+    max_cpus: Option<u64>,
     pub changes: Vec<FieldChange>,
 }
 
@@ -39,7 +42,7 @@ impl JobDescription {
     pub fn of_job(mut spec: JobSpec) -> Self {
         let (is_srun, exec) = (spec.kind() == JobKind::Run, &mut spec.exec);
         let step_files = is_srun.then(|| [&mut exec.std_in, &mut exec.std_out, &mut exec.std_err].map(std::mem::take));
-        Self { spec, update: None, changed_limit_s: None, step_files, changes: Vec::new() }
+        Self { spec, update: None, changed_limit_s: None, step_files, max_cpus: None, changes: Vec::new() }
     }
 
     /// `limit_s`: the present time limit of the job.
@@ -84,6 +87,10 @@ impl JobDescription {
         let is_set = match row.set {
             _ if old == *value && old != ScriptValue::Nil => return Ok(()),
             _ if !self.is_new() && row.field == JobField::Unspecified => return Err(WriteError::Ignored),
+            Setter::ReadOnly if name == "max_cpus" && number.is_some() => {
+                self.max_cpus = whole;
+                Some(!is_unset)
+            }
             Setter::ReadOnly => return Err(WriteError::Ignored),
             Setter::Text(set) => {
                 value.as_text().filter(|it| !it.contains('\0')).and_then(|it| set(&mut spec, &it)).map(|()| true)
@@ -111,6 +118,12 @@ impl JobDescription {
         if has_changed(&["req_nodes"]) {
             count_required_nodes(request)?;
         }
+        if let Some(most @ 1..) = self.max_cpus
+            && !request.overcommit
+            && u64::from(cpus_of_tasks(request)) > most
+        {
+            return Err(OptionError::Submission(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE));
+        }
         if let Some(files) = self.step_files {
             [self.spec.exec.std_in, self.spec.exec.std_out, self.spec.exec.std_err] = files;
         }
@@ -131,6 +144,9 @@ impl JobDescription {
     }
 
     fn value(&self, row: &DescriptionField) -> ScriptValue {
+        if let ("max_cpus", Some(most)) = (row.name, self.max_cpus) {
+            return most.into();
+        }
         let Some(update) = &self.update else { return (row.get)(&self.spec).or(&row.unset) };
         let has = |field: JobField| update.fields.contains(&field.into());
         match (row.field, self.changed_limit_s) {
@@ -257,6 +273,26 @@ mod tests {
         let seen = ["std_out", "spank_job_env", "spank_job_env_size"].map(|name| read(&job, name));
         assert_eq!(seen, [ScriptValue::Nil, ScriptValue::list(0, ["A=b".into()]), Integer(1)]);
         assert_eq!(job.into_job(&[]).unwrap(), spec);
+    }
+
+    #[test]
+    fn max_cpus_refuses_only_a_job_whose_tasks_need_more() {
+        for (most, is_accepted) in [(3, false), (4, true), (0, true), (NO_VAL, true)] {
+            let mut job = new_job();
+            job.write("max_cpus", &Integer(most)).unwrap();
+            job.write("num_tasks", &Integer(4)).unwrap();
+            assert_eq!(read(&job, "max_cpus"), Integer(most));
+            assert_eq!(job.into_job(&[]).is_ok(), is_accepted, "{most}");
+        }
+    }
+
+    #[test]
+    fn bit_flags_keep_a_job_with_an_invalid_dependency_and_expedite_it() {
+        let mut job = new_job();
+        let bits = Integer((1 << 1) + (1 << 45));
+        job.write("bitflags", &bits).unwrap();
+        assert!(job.spec.outlasts_invalid_dependency && job.spec.expedite && !job.spec.kill_on_invalid_dependency);
+        assert_eq!(read(&job, "bitflags"), bits);
     }
 
     #[test]

@@ -10,7 +10,7 @@ use super::value::{INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL6
 use crate::records::frequency_codes::FrequencyPart;
 use crate::request::{Input, SBATCH, array_spec, by_option, cpus_of_tasks, gpu_count, require_cpus, tres_per_task};
 
-/// The bits of `bitflags`. Only the first seven act.
+/// The bits of `bitflags`. Only the first nine act.
 pub const BIT_FLAGS: [(&str, u8); 13] = [
     ("KILL_INV_DEP", 0),
     ("GRES_ENFORCE_BIND", 4),
@@ -20,11 +20,11 @@ pub const BIT_FLAGS: [(&str, u8); 13] = [
     ("SPREAD_SEGMENTS", 43),
     ("CONSOLIDATE_SEGMENTS", 44),
     ("NO_KILL_INV_DEP", 1),
+    ("EXPEDITED_REQUEUE", 45),
     ("GRES_ONE_TASK_PER_SHARING", 38),
     ("GRES_MULT_TASKS_PER_SHARING", 39),
     ("GRES_ALLOW_TASK_SHARING", 40),
     ("STEPMGR_ENABLED", 41),
-    ("EXPEDITED_REQUEUE", 45),
 ];
 /// By Slurm's numbers.
 const SHARINGS: [(u64, Sharing); 4] =
@@ -374,12 +374,14 @@ fn bit_flags(job: &JobSpec) -> ScriptValue {
         options.use_min_nodes,
         options.spread_segments,
         options.consolidate_segments,
+        job.outlasts_invalid_dependency,
+        job.expedite,
     ];
     Integer(flags.into_iter().zip(BIT_FLAGS).map(|(is_set, (_, bit))| i64::from(is_set) << bit).sum())
 }
 
 fn set_bit_flags(job: &mut JobSpec, bits: Option<u64>) -> Option<()> {
-    let [kills, enforced, disabled, spreads, least, apart, together, ..] =
+    let [kills, enforced, disabled, spreads, least, apart, together, outlasts, expedites, ..] =
         BIT_FLAGS.map(|(_, bit)| bits.unwrap_or(0) >> bit & 1 == 1);
     let options = job.request.options_mut();
     (options.spread_job, options.use_min_nodes) = (spreads, least);
@@ -389,6 +391,8 @@ fn set_bit_flags(job: &mut JobSpec, bits: Option<u64>) -> Option<()> {
         (_, true) => GresBinding::Disabled,
         _ => GresBinding::Preferred,
     });
+    job.outlasts_invalid_dependency = outlasts;
+    job.expedite = expedites;
     put(&mut job.kill_on_invalid_dependency, kills)
 }
 
