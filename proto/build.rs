@@ -69,6 +69,7 @@ fn main() {
         .boxed(".muster.durable.JobRow.imported")
         .boxed(".muster.durable.StepProgress.imported")
         .boxed(".muster.durable.StepSpec.het")
+        .boxed(".muster.durable.StepSpec.srun_files")
         .boxed(".muster.durable.NodeRow.feature_state")
         .boxed(".muster.durable.NodeRow.energy")
         .boxed(".muster.durable.Attempt.asked_size")

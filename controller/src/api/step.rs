@@ -74,6 +74,9 @@ impl Call<'_> {
         }
         let kept = if self.has(Feature::RequestDetails) { SUBMIT_LINE_BYTES_MAX } else { 0 };
         spec.submit_line.truncate(spec.submit_line.floor_char_boundary(kept));
+        if !self.has(Feature::FilesOfSrun) {
+            spec.srun_files = None;
+        }
         let long = take_program(&mut spec)?;
         let (environment, reference) = self.store_blob(owner, request.environment, Purpose::Step).await?;
         spec.exec.environment = reference.or(spec.exec.environment);

@@ -44,6 +44,8 @@ pub(super) fn info(context: &DisplayContext, job: &Job, step: StepRecord) -> Ste
         array_task: job.row.array_task,
         user: job.spec().identity.uid,
         user_name: job.spec().identity.user_name.clone(),
+        job_name: job.spec().name.clone(),
+        restarts: job.row.restarts,
         partition: partition(job),
         run_ms: if start_ms == 0 { 0 } else { end_ms.saturating_sub(start_ms + suspended_ms) },
         ..with_resources(context, job, step_record(step))

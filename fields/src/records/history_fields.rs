@@ -12,6 +12,7 @@ use super::energy::{basis, joules, with_energy};
 use super::history::{Run, RunStep, Take};
 use super::job::{Job, has_begun};
 use super::job_fields::{JOBS, OTHERS};
+use super::job_files::Stream;
 use super::job_values::{failed_node, requested_qos};
 use super::measured::{IN, OUT, Statistic};
 use super::step::layout;
@@ -256,6 +257,9 @@ const OWN: &[Field<Run>] = &[
     both("Submit", 19, |j| time(j.row.submit_ms), |_, s| time(s.progress.start_ms))
         .or("Unknown")
         .json("time/submission", Number),
+    both("StdErr", 20, |j| j.file(Stream::Err), |run, s| s.file(run, Stream::Err)).json("stderr", Text),
+    both("StdIn", 20, |j| j.file(Stream::In), |run, s| s.file(run, Stream::In)).json("stdin", Text),
+    both("StdOut", 20, |j| j.file(Stream::Out), |run, s| s.file(run, Stream::Out)).json("stdout", Text),
     both("SubmitLine", 20, |j| text(&j.spec.submit_line), |_, s| made(s.spec.submit_line.clone()))
         .both_json("submit_line", Text)
         .step_since(45),

@@ -7,6 +7,7 @@ use super::history_fields::{OfJob, OfStep, field, start_flags};
 use super::job::Job;
 use super::job_files::Stream;
 use super::job_values::{het_offset, is_held, pending_tasks};
+use super::step_files::given;
 use crate::field::Field;
 use crate::key::Shape::{self, Flag, Hosts, Number, Optional, Text, Words};
 use crate::value::{Value, limit, made, number, text};
@@ -57,12 +58,12 @@ pub(crate) const FIELDS: &[Field<Run>] = &[
     step("kill_request_user", Text, |_, _| Value::Absent),
     step("nodes/list", Hosts, |_, s| s.node_list()),
     step("pid", Text, |_, _| Value::Absent).step_until(44),
-    step("step/stderr", Text, |_, s| made(s.spec.exec.std_err.clone())).step_since(43),
-    step("step/stderr_expanded", Text, |_, s| made(s.spec.exec.std_err.clone())).step_since(43),
-    step("step/stdin", Text, |_, s| made(s.spec.exec.std_in.clone())).step_since(43),
-    step("step/stdin_expanded", Text, |_, s| made(s.spec.exec.std_in.clone())).step_since(43),
-    step("step/stdout", Text, |_, s| made(s.spec.exec.std_out.clone())).step_since(43),
-    step("step/stdout_expanded", Text, |_, s| made(s.spec.exec.std_out.clone())).step_since(43),
+    step("step/stderr", Text, |_, s| made(given(&s.spec, Stream::Err).to_owned())).step_since(43),
+    step("step/stderr_expanded", Text, |run, s| s.expanded_file(run, Stream::Err)).step_since(43),
+    step("step/stdin", Text, |_, s| made(given(&s.spec, Stream::In).to_owned())).step_since(43),
+    step("step/stdin_expanded", Text, |run, s| s.expanded_file(run, Stream::In)).step_since(43),
+    step("step/stdout", Text, |_, s| made(given(&s.spec, Stream::Out).to_owned())).step_since(43),
+    step("step/stdout_expanded", Text, |run, s| s.expanded_file(run, Stream::Out)).step_since(43),
     step("time/limit", Optional, |_, s| limit(s.spec.time_limit_s.unwrap_or(UNLIMITED_S))).step_since(43),
 ];
 

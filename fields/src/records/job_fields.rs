@@ -262,22 +262,9 @@ const JOB: &[Field<Job>] = &[
     letter('S', "StartTime", "START_TIME", |j| time(j.start_ms())).usual().json("start_time", Set),
     letter('T', "State", "STATE", |j| Value::Text(j.status().long().into())).usual(),
     letter('t', "StateCompact", "ST", |j| Value::Text(j.status().compact().into())).usual(),
-    name("StdErr", "STDERR", |j| j.file(Stream::Err))
-        .or("(null)")
-        .json("standard_error", Text)
-        .since(43)
-        .history("StdErr", 20)
-        .history_json("stderr", Text, 0),
-    name("StdIn", "STDIN", |j| j.file(Stream::In))
-        .json("standard_input", Text)
-        .since(43)
-        .history("StdIn", 20)
-        .history_json("stdin", Text, 0),
-    name("StdOut", "STDOUT", |j| j.file(Stream::Out))
-        .json("standard_output", Text)
-        .since(43)
-        .history("StdOut", 20)
-        .history_json("stdout", Text, 0),
+    name("StdErr", "STDERR", |j| j.file(Stream::Err)).or("(null)").json("standard_error", Text).since(43),
+    name("StdIn", "STDIN", |j| j.file(Stream::In)).json("standard_input", Text).since(43),
+    name("StdOut", "STDOUT", |j| j.file(Stream::Out)).json("standard_output", Text).since(43),
     letter('V', "SubmitTime", "SUBMIT_TIME", |j| time(j.row.submit_ms)).usual().json("submit_time", Set),
     name("system_comment", "SYSTEM_COMMENT", super::job_values::system_comment)
         .or("(null)")

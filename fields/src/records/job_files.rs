@@ -73,20 +73,17 @@ impl Job {
     }
 
     fn expanded_name(&self, stream: Stream) -> Option<String> {
-        let (row, spec) = (&self.row, &self.spec);
         let name = match self.given_and_default(stream) {
             ("", "") => return None,
             ("", name) | (name, _) => name,
         };
+        Some(pattern::show(name, &self.spec.exec.work_dir, &self.for_patterns(), &self.info.batch_host))
+    }
+
+    pub(super) fn for_patterns(&self) -> PatternJob<'_> {
+        let (row, spec) = (&self.row, &self.spec);
         let array = (row.array_job_id != 0).then(|| (row.array_job_id, row.array_task.unwrap_or(NO_TASK)));
-        let job = PatternJob {
-            job: row.job_id,
-            array,
-            user: &spec.identity.user_name,
-            name: &spec.name,
-            restarts: row.restarts,
-        };
-        Some(pattern::show(name, &spec.exec.work_dir, &job, &self.info.batch_host))
+        PatternJob { job: row.job_id, array, user: &spec.identity.user_name, name: &spec.name, restarts: row.restarts }
     }
 
     /// Standard error has no file of its own unless it was given one.

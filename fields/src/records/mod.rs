@@ -32,6 +32,7 @@ mod running_step;
 mod share;
 mod similar;
 pub(crate) mod step;
+mod step_files;
 
 pub use accounting::{AccountingField, AccountingLine, AssociationLine, tres_text};
 pub use accounting_fields::{accounting_columns, admin_level, shares};

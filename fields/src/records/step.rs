@@ -7,7 +7,9 @@ use muster_dialect::time::UNLIMITED_S;
 use muster_proto::durable::{StepProgress, StepSpec};
 use muster_proto::wire::StepInfo;
 
+use super::job_files::Stream;
 use super::job_values::gres;
+use super::step_files::given;
 use crate::field::{Columns, Field, Record};
 use crate::key::Shape::{Number, Optional, Set, Text, Words};
 use crate::request::tres_per_task;
@@ -99,9 +101,9 @@ const STEP: &[Field<Step>] = &[
     letter('A', "NumTasks", "TASKS", |s| number(s.spec.ntasks)).json("number_tasks", Number),
     letter('P', "Partition", "PARTITION", |s| text(&s.info.partition)).or("").json("partition", Text),
     letter('S', "StartTime", "START_TIME", |s| time(s.progress.start_ms)).json("time/start", Set),
-    name("StdErr", "STDERR", |s| text(&s.spec.exec.std_err)).or("").json("stderr", Text),
-    name("StdIn", "STDIN", |s| text(&s.spec.exec.std_in)).or("").json("stdin", Text),
-    name("StdOut", "STDOUT", |s| text(&s.spec.exec.std_out)).or("").json("stdout", Text),
+    name("StdErr", "STDERR", |s| text(given(&s.spec, Stream::Err))).or("").json("stderr", Text),
+    name("StdIn", "STDIN", |s| text(given(&s.spec, Stream::In))).or("").json("stdin", Text),
+    name("StdOut", "STDOUT", |s| text(given(&s.spec, Stream::Out))).or("").json("stdout", Text),
     letter('i', "StepID", "STEPID", |s| Value::Ranked(s.order(), s.id().into())),
     letter('j', "StepName", "NAME", |s| match s.spec.name.as_str() {
         "" => Value::Text(StepId(s.spec.step_id).to_string().into()),
@@ -147,9 +149,9 @@ pub(crate) const OTHERS: &[Field<Step>] = &[
     name("", "", |s| made(format!("{}.{}", s.info.job_id, StepId(s.spec.step_id)))).json("id", Text),
     name("", "", |s| made(sluid(s.info.sluid))).json("sluid", Text),
     name("", "", |s| time(s.progress.start_ms)).json("start_time", Set).until(44),
-    name("", "", |s| text(&s.spec.exec.std_err)).json("stderr_expanded", Text),
-    name("", "", |s| text(&s.spec.exec.std_in)).json("stdin_expanded", Text),
-    name("", "", |s| text(&s.spec.exec.std_out)).json("stdout_expanded", Text),
+    name("StdErr-expanded", "", |s| s.expanded_file(Stream::Err)).json("stderr_expanded", Text),
+    name("StdIn-expanded", "", |s| s.expanded_file(Stream::In)).json("stdin_expanded", Text),
+    name("StdOut-expanded", "", |s| s.expanded_file(Stream::Out)).json("stdout_expanded", Text),
     name("", "", |s| text(&s.info.nodes)).json("nodes", Text),
     name("", "", |s| text(&s.spec.submit_line)).json("submit_line", Text),
     name("", "", |s| text(if s.is_of_srun() { layout(&s.spec, s.nodes) } else { "Unknown" }))

@@ -100,9 +100,9 @@ SrunHost:Pid={SrunHost}:{SrunPid}
 <TresPerStep={TresPerStep}>
 <TresPerNode={tres-per-node}>
 <TresPerTask={tres-per-task}>
-<StdErr={StdErr}>
-<StdIn={StdIn}>
-<StdOut={StdOut}>";
+<StdIn={StdIn-expanded}>
+<StdErr={StdErr-expanded}>
+<StdOut={StdOut-expanded}>";
 
 /// `scontrol show step`.
 pub fn show_step(step: &Step, form: &Form) -> String {

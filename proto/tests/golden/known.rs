@@ -48,6 +48,7 @@ known! {
         PendingSignal Placement ProveNodeDead RecordNodeHealth Policy PurgeJobs PurgeRequests PutBlobChunk RLimit RaiseFeatureLevel RecordPrepared
         RecordRefused RecordReleased RecordSignalled RecordStepExit RecordStepStarted RegisterNode ReplicaRow
         Request RequestFence RequestKey RequestRow RequeueJob RetireReplica ReturnNode CloseFence SignalStep SkipEntry
+        SrunFiles
         StepExit StepNode StepProgress StepRecord StepSpec SubmitJob SuspectNode SuspendJob TaskRange UpdateJob UpdateNode
         TaskOptions
         Claim GiveTurns PurgedTasks

@@ -245,7 +245,7 @@ fn is_task_of(job_id: u32) -> bool {
     std::env::var_os("SLURMD_NODENAME").is_some() && has_variables_of(job_id)
 }
 
-fn has_variables_of(job_id: u32) -> bool {
+pub(super) fn has_variables_of(job_id: u32) -> bool {
     std::env::var("SLURM_JOB_ID") == Ok(job_id.to_string())
 }
 

@@ -9,7 +9,7 @@ use std::io;
 use muster_dialect::pattern::{Files, PatternJob, PatternPlace, Stdio, expand, files};
 use muster_dialect::raw;
 use muster_dialect::step::StepId;
-use muster_proto::durable::StepSpec;
+use muster_proto::durable::{SrunFiles, StepSpec};
 use thiserror::Error;
 
 use crate::request::Draft;
@@ -50,6 +50,8 @@ pub(super) struct Streams {
     pub(super) output: Output,
     /// `None`: as the standard output.
     pub(super) error: Option<Output>,
+    /// `--input` as the user has given it.
+    pub(super) input_option: String,
     input_text: String,
     pub(super) append: bool,
     user: String,
@@ -66,6 +68,7 @@ impl Streams {
         let given = |text: &str| (!text.is_empty()).then(|| output(text));
         Ok(Self {
             input,
+            input_option: draft.job.exec.std_in.clone(),
             input_text,
             output: given(&draft.job.exec.std_out).unwrap_or(Output::Mine),
             error: given(&draft.job.exec.std_err),
@@ -81,6 +84,7 @@ impl Streams {
         let given = |text: &String| (!text.is_empty() && text != "all").then(|| Output::Elsewhere(text.clone()));
         Self {
             input: Input::Elsewhere,
+            input_option: exec.std_in.clone(),
             input_text: if exec.std_in.is_empty() { "none".to_owned() } else { exec.std_in.clone() },
             output: given(&exec.std_out).unwrap_or_else(|| Output::Elsewhere("slurm-%J.out".to_owned())),
             error: given(&exec.std_err),
@@ -104,6 +108,22 @@ impl Streams {
             Some(error) => told(error),
             None => String::new(),
         };
+        let own = self.own_files();
+        if own != SrunFiles::default() {
+            spec.srun_files = Some(Box::new(own));
+        }
+    }
+
+    fn own_files(&self) -> SrunFiles {
+        let pattern = |output: &Output| match output {
+            Output::File(pattern) => pattern.clone(),
+            Output::Mine | Output::Elsewhere(_) => String::new(),
+        };
+        SrunFiles {
+            std_in: if matches!(self.input, Input::File(_)) { self.input_option.clone() } else { String::new() },
+            std_out: pattern(&self.output),
+            std_err: self.error.as_ref().map(pattern).unwrap_or_default(),
+        }
     }
 
     /// Opens the files that are here, once the ids are known.
@@ -112,7 +132,10 @@ impl Streams {
     /// A file cannot be opened: which, and why.
     pub(super) fn open(&self, job_id: u32, step_id: u32) -> Result<OutputFiles, (&'static str, io::Error)> {
         let place = PatternPlace { step: StepId(step_id), node: "", node_index: 0, task: 0 };
-        let job = PatternJob { job: job_id, array: None, user: &self.user, name: &self.name, restarts: restarts() };
+        let name = variable_of(job_id, "SLURM_JOB_NAME").unwrap_or_else(|| self.name.clone());
+        let number = |name: &str| variable_of(job_id, name)?.parse::<u32>().ok();
+        let array = number("SLURM_ARRAY_JOB_ID").zip(number("SLURM_ARRAY_TASK_ID"));
+        let job = PatternJob { job: job_id, array, user: &self.user, name: &name, restarts: restarts() };
         let open = |pattern: &str| create(&expand(pattern, &job, &place), self.append);
         let output = match &self.output {
             Output::File(pattern) => Some(open(pattern).map_err(|error| ("stdout", error))?),
@@ -174,6 +197,11 @@ pub(super) fn create(path: &str, append: bool) -> io::Result<File> {
 fn user_name() -> String {
     let user = nix::unistd::User::from_uid(nix::unistd::getuid()).ok().flatten();
     user.map(|user| user.name).unwrap_or_default()
+}
+
+/// `None` unless this command runs inside that job.
+fn variable_of(job_id: u32, name: &str) -> Option<String> {
+    if super::step::has_variables_of(job_id) { std::env::var(name).ok() } else { None }
 }
 
 /// For `%r`. Only batch jobs are requeued, and their steps have the count in a variable.
