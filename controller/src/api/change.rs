@@ -86,7 +86,7 @@ impl Call<'_> {
                 | UpdateNode(_)
                 | UpdatePartition(_)
         );
-        match self.controller.users.by_uid(self.caller.uid).await {
+        match self.controller.auth.user_by_uid(self.caller, self.caller.uid).await {
             Err(why) if needs_rights && !self.caller.admin => Err(why.into()),
             user => Ok(user.ok().flatten().map(|user| user.name).unwrap_or_default()),
         }
@@ -94,7 +94,7 @@ impl Call<'_> {
 
     /// Only for the records: a name service that does not answer must not block an operator.
     pub(super) async fn caller_name(&self) -> String {
-        let user = self.controller.users.by_uid(self.caller.uid).await;
+        let user = self.controller.auth.user_by_uid(self.caller, self.caller.uid).await;
         user.ok().flatten().map(|user| user.name).unwrap_or_default()
     }
 }

@@ -47,7 +47,7 @@ impl ApiServer {
         if uid != caller.uid {
             caller.require_private(self.controller.name())?;
         }
-        match self.controller.users.by_uid(uid).await? {
+        match self.controller.auth.user_by_uid(caller, uid).await? {
             Some(user) => {
                 let groups = user.groups.iter().map(|group| group.gid).collect();
                 Ok(ReadFilePart { uid, gid: user.gid, groups, ..part })

@@ -58,7 +58,7 @@ impl ApiServer {
         if !config.settings.accounting || config.conf.private_data.is_empty() {
             return None;
         }
-        Some(self.controller.users.by_uid(caller.uid).await.ok()??.name)
+        Some(self.controller.auth.user_by_uid(caller, caller.uid).await.ok()??.name)
     }
 
     pub(super) fn place(&self, place: Option<Share>) -> Result<Share, Refusal> {

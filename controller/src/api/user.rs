@@ -14,7 +14,7 @@ impl Call<'_> {
         if !self.caller.may_act_for(uid) {
             return Err(Refusal::slurm(errno::ESLURM_USER_ID_MISSING));
         }
-        let user = self.controller.users.by_uid(uid).await;
+        let user = self.controller.auth.user_by_uid(self.caller, uid).await;
         if uid == self.caller.uid {
             let unknown_user = &self.controller.health.troubles.unknown_user;
             match &user {

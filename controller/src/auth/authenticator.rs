@@ -9,7 +9,7 @@ use muster_channel::{
 };
 use muster_dialect::errno;
 use muster_proto::durable::RequestKey;
-use muster_proto::wire::{Claim, NotLeader, Request, Signed, WebToken, request};
+use muster_proto::wire::{Claim, ClientUser, NotLeader, Request, Signed, WebToken, request};
 use prost::Message;
 use sha2::{Digest, Sha256};
 use tokio::time::Instant;
@@ -17,9 +17,10 @@ use tokio::time::Instant;
 use super::administrators::Administrators;
 use super::session_tokens::SessionTokens;
 use super::token_files::WebTokens;
+use super::web_tokens::{NO_KEY, TokenRules};
 use crate::request::{Caller, Refusal, TokenKey};
 use crate::services::health::Health;
-use crate::services::users::{User, Users};
+use crate::services::users::{User, Users, UsersError};
 use crate::services::{Counters, add_one};
 
 /// Length of a request id, bytes.
@@ -52,8 +53,13 @@ impl Authenticator {
         let valid_until = signed.age_ms.map(|age_ms| Instant::now() + left(age_ms));
         let web_token = Bearer::token_in(&signed.credential);
         let by_token = signed.session.is_some() || web_token.is_some();
+        let mut token_user = None;
         let mut speaker = match &web_token {
-            Some(token) => speaker_for(&self.user_of(token).await.map_err(without_reason)?),
+            Some(token) => {
+                let (user, described) = self.user_of(&self.web_tokens.rules(), token).await.map_err(without_reason)?;
+                token_user = described.map(Box::new);
+                speaker_for(&user)
+            }
             None if by_token => self.session_tokens.check(signed, Instant::now())?,
             None => self.verify_own(signed).await.map_err(|why| self.refuse(why))?,
         };
@@ -87,6 +93,7 @@ impl Authenticator {
             private: peer.is_private() && web_token.is_none(),
             certificate: peer.certificate().filter(|_| web_token.is_none()),
             has_web_token: web_token.is_some(),
+            token_user,
             page_rows: None,
             key,
             valid_until,
@@ -96,28 +103,44 @@ impl Authenticator {
 
     /// The user for whom a request with this token is made, if the connection may be that user's.
     pub(crate) async fn authenticate_token(&self, token: &WebToken, peer: &Peer) -> Result<User, Refusal> {
-        let user = self.user_of(token).await?;
+        let (user, _) = self.user_of(&self.web_tokens.rules(), token).await?;
         self.check_peer(peer, &speaker_for(&user)).await.map(|()| user)
     }
 
-    async fn user_of(&self, token: &WebToken) -> Result<User, Refusal> {
+    /// Looks up the user of `uid`, unless the caller's token describes that user.
+    pub(crate) async fn user_by_uid(&self, caller: &Caller, uid: u32) -> Result<Option<User>, UsersError> {
+        match &caller.token_user {
+            Some(user) if uid == caller.uid => Ok(Some(User::described(uid, ClientUser::clone(user)))),
+            _ => self.users.by_uid(uid).await,
+        }
+    }
+
+    /// Also returns the token's description of the user, if that counts.
+    async fn user_of(&self, rules: &TokenRules, token: &WebToken) -> Result<(User, Option<ClientUser>), Refusal> {
         let refused = |why: &str| {
             add_one(&self.counters.refused_credentials);
+            if why == NO_KEY {
+                add_one(&self.counters.unknown_token_keys);
+            }
             Refusal::with(errno::SLURM_PROTOCOL_AUTHENTICATION_ERROR, why)
         };
-        let name = self.web_tokens.rules().user_of(&token.token, (self.wall_ms)() / 1_000);
-        if name == Err(super::web_tokens::NO_KEY) {
-            add_one(&self.counters.unknown_token_keys);
-        }
-        let name = name.map_err(refused)?;
-        let owner = self.users.by_name(&name).await?.ok_or_else(|| refused("the token's user does not exist"))?;
+        let now_s = (self.wall_ms)() / 1_000;
+        let identity = rules.identity_of(&token.token, now_s).map_err(refused)?;
+        let owner = match identity.clone() {
+            Some((uid, user)) => User::described(uid, user),
+            None => {
+                let name = rules.user_of(&token.token, now_s).map_err(refused)?;
+                self.users.by_name(&name).await?.ok_or_else(|| refused("the token's user does not exist"))?
+            }
+        };
         if token.user.is_empty() || token.user == owner.name {
-            return Ok(owner);
+            return Ok((owner, identity.map(|(_, user)| user)));
         }
         if !self.administrators.is_admin(owner.uid) {
             return Err(refused("only a token of root or SlurmUser can be used for another user"));
         }
-        self.users.by_name(&token.user).await?.ok_or_else(|| refused("the named user does not exist"))
+        let named = self.users.by_name(&token.user).await?.ok_or_else(|| refused("the named user does not exist"))?;
+        Ok((named, None))
     }
 
     /// Checks a credential for this controller.

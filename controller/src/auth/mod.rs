@@ -5,6 +5,7 @@ mod authenticator;
 mod checked_tokens;
 mod session_tokens;
 mod token_files;
+mod token_identity;
 mod token_keys;
 mod web_tokens;
 

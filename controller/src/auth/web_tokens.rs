@@ -7,9 +7,11 @@ use std::sync::Arc;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use muster_dialect::conf::Config;
+use muster_proto::wire::ClientUser;
 use serde_json::{Value as Json, json};
 
 use super::checked_tokens::{CheckedTokens, SignedClaims};
+use super::token_identity::identity_in;
 use super::token_keys::TokenKeys;
 
 /// Longest token. Identity providers put the user's groups into theirs.
@@ -92,17 +94,36 @@ impl TokenRules {
 
     /// The user of a valid token. `Err`: the reason, which contains nothing of the token.
     pub(super) fn user_of(&self, token: &str, now_s: u64) -> Result<String, &'static str> {
-        let (algorithm, claims) = self.signed_claims(token)?;
-        check_times(&claims, now_s as f64)?;
-        if algorithm == Algorithm::RS256 {
-            self.check_provider(&claims)?;
-        }
+        let claims = self.valid_claims(token, now_s)?;
         let names = ["sun", "username"].into_iter().chain(self.parameters.get("userclaimfield").map(String::as_str));
         let name = names.filter_map(|name| claims[name].as_str()).next().ok_or("the token names no user")?;
         let is_own = |domain: &str| {
             self.parameters.get("muster_user_domain").is_some_and(|own| own.eq_ignore_ascii_case(domain))
         };
         Ok(name.rsplit_once('@').filter(|(_, domain)| is_own(domain)).map_or(name, |(user, _)| user).to_owned())
+    }
+
+    /// The uid and the user that a valid token describes. `None`: its user has to be looked up by name.
+    pub(super) fn identity_of(&self, token: &str, now_s: u64) -> Result<Option<(u32, ClientUser)>, &'static str> {
+        let is_required = self.parameters.contains_key("use_jwt_client_ids_only");
+        if !is_required && !self.parameters.contains_key("use_jwt_client_ids") {
+            return Ok(None);
+        }
+        let claims = self.valid_claims(token, now_s)?;
+        let identity = identity_in(&claims);
+        if is_required && identity.is_none() && self.login_of(token, now_s).is_none() {
+            return Err("the token lacks the complete identity of its user");
+        }
+        Ok(identity)
+    }
+
+    fn valid_claims(&self, token: &str, now_s: u64) -> Result<Arc<Json>, &'static str> {
+        let (algorithm, claims) = self.signed_claims(token)?;
+        check_times(&claims, now_s as f64)?;
+        if algorithm == Algorithm::RS256 {
+            self.check_provider(&claims)?;
+        }
+        Ok(claims)
     }
 
     fn signed_claims(&self, token: &str) -> Result<SignedClaims, &'static str> {

@@ -4,6 +4,7 @@ use muster_channel::tls::{Identity, KeyId};
 use muster_channel::{Holder, Peer};
 use muster_dialect::errno;
 use muster_proto::durable::{Channel, Command, Origin, RequestKey, command};
+use muster_proto::wire::ClientUser;
 use tokio::time::Instant;
 use tonic::Status;
 
@@ -33,6 +34,8 @@ pub(crate) struct Caller {
     pub(crate) certificate: Option<(Identity, KeyId)>,
     /// It was authenticated by a JSON web token.
     pub(crate) has_web_token: bool,
+    /// `use_jwt_client_ids`: the user as the token describes them. It counts only for this request.
+    pub(crate) token_user: Option<Box<ClientUser>>,
     /// A front end in this process sends at most so many rows of a listing to the caller.
     pub(crate) page_rows: Option<usize>,
     /// The credential brought a key: the caller wants a session token.

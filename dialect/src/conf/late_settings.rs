@@ -158,6 +158,9 @@ const ALL: &[LateSetting] = &[
         .at_once(),
     key("SrunPortRange", 12, |config| matches!(config.setting("SrunPortRange"), Some(Value::Ports(1.., _)))).at_once(),
     key("DataParserParameters", 12, |config| is_on(config, "DataParserParameters")).at_once(),
+    key("use_jwt_client_ids", 12, |config| config.auth_alt_parameters.contains_key("use_jwt_client_ids")).at_once(),
+    key("use_jwt_client_ids_only", 12, |config| config.auth_alt_parameters.contains_key("use_jwt_client_ids_only"))
+        .at_once(),
     key("DestDir for sbcast", 12, |config| config.bcast_parameters.contains_key("destdir")).at_once(),
 ];
 

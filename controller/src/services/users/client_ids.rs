@@ -51,10 +51,8 @@ impl ClientIds {
 
 impl Users for ClientIds {
     fn learn(&self, uid: u32, user: ClientUser) {
-        let ClientUser { name, gid, groups, home, shell } = user;
-        let groups = groups.into_iter().map(|(gid, name)| Group { gid, name }).collect();
         let mut recent = self.recent();
-        recent.insert(uid, (Instant::now(), User { uid, name, gid, groups, home, shell }));
+        recent.insert(uid, (Instant::now(), User::described(uid, user)));
         if recent.len() > CLIENT_USERS_MAX
             && let Some((&oldest, _)) = recent.iter().min_by_key(|(_, (at, _))| *at)
         {

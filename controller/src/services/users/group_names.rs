@@ -86,7 +86,11 @@ impl GroupRules {
 
     /// For the jobs, which run with the group `gid`. Fails if it is unknown whether they may use what they ask for.
     pub(crate) async fn identity(&self, users: &dyn Users, user: &User, gid: u32) -> Result<Identity, UsersError> {
-        let names = users.group_names(user, &self.named, Some(gid)).await;
+        let mut names = users.group_names(user, &self.named, Some(gid)).await;
+        // A token may name groups that the name service lacks.
+        for group in &user.groups {
+            names.add(group.gid, group.name.clone());
+        }
         self.deciding.iter().try_for_each(|allowed| names.check_decides(allowed))?;
         Ok(Identity {
             uid: user.uid,

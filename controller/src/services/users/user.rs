@@ -36,6 +36,13 @@ pub struct Group {
 }
 
 impl User {
+    /// The user that a credential or a token describes.
+    pub(crate) fn described(uid: u32, user: ClientUser) -> Self {
+        let ClientUser { name, gid, groups, home, shell } = user;
+        let groups = groups.into_iter().map(|(gid, name)| Group { gid, name }).collect();
+        Self { uid, name, gid, groups, home, shell }
+    }
+
     /// Whether the user is in this group.
     pub(crate) fn is_in(&self, gid: u32) -> bool {
         self.groups.iter().any(|group| group.gid == gid)

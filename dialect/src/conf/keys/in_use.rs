@@ -119,5 +119,7 @@ pub(super) const AUTH_ALT: &[&str] = &[
     "muster_audience",
     "muster_issuer",
     "muster_user_domain",
+    "use_jwt_client_ids",
+    "use_jwt_client_ids_only",
     "userclaimfield",
 ];

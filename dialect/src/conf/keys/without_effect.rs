@@ -47,7 +47,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("AccountingStorageExternalHost", Differs("no other database gets the cluster's jobs")),
     ("AcctGatherEnergyType=*", Differs("this source of energy is not read")),
     ("AcctGatherFilesystemType AcctGatherInterconnectType AcctGatherProfileType", Differs("these measurements and profiles are not collected")),
-    ("AuthAltParameters=use_jwt_client_ids,use_jwt_client_ids_only", Differs("the identity in a token is not read: the controllers must know the user")),
     ("BurstBufferType=*", Differs("jobs get no such burst buffers")),
     ("SlurmctldHttpAuthParameters SlurmdHttpAuthParameters", Differs("controllers answer their HTTP pages to every client")),
     ("GpuFreqDef", Differs("the frequencies of GPUs are not changed")),

@@ -114,6 +114,8 @@ pub const ALL: &[Word] = &[
     word("AuthAltParameters", "muster_audience", Text, "", "The audience (`aud`) that the tokens of an identity provider must name."),
     word("AuthAltParameters", "muster_issuer", Text, "", "The issuer (`iss`) that these tokens must name."),
     USER_DOMAIN,
+    word("AuthAltParameters", "use_jwt_client_ids", Flag, "", "A token with the claims `uid`, `gid` and `id` describes its user, who is then not looked up."),
+    word("AuthAltParameters", "use_jwt_client_ids_only", Flag, "", "As `use_jwt_client_ids`, and tokens without these claims are refused."),
     word("AuthAltParameters", "userclaimfield", Text, "", "The claim with the name of the user, if a token has neither `sun` nor `username`."),
     word("AuthInfo", "socket", Text, "", "The socket of munge."),
     word("AuthInfo", "use_client_ids", Flag, "", "With `auth/slurm`, the names and groups of a user come from the host of the command."),
