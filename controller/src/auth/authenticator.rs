@@ -116,7 +116,11 @@ impl Authenticator {
     }
 
     /// Also returns the token's description of the user, if that counts.
-    async fn user_of(&self, rules: &TokenRules, token: &WebToken) -> Result<(User, Option<ClientUser>), Refusal> {
+    pub(crate) async fn user_of(
+        &self,
+        rules: &TokenRules,
+        token: &WebToken,
+    ) -> Result<(User, Option<ClientUser>), Refusal> {
         let refused = |why: &str| {
             add_one(&self.counters.refused_credentials);
             if why == NO_KEY {

@@ -43,10 +43,27 @@ impl TokenKeys {
         };
         Ok(Self { secret, public: public.unwrap_or_default() })
     }
+
+    /// Reads only the files that `parameters` name.
+    pub(super) fn read_named(parameters: &BTreeMap<String, String>) -> Result<Self, String> {
+        let public = parameters.get("jwks").map(|path| read_public(Path::new(path))).transpose()?;
+        let secret = parameters.get("jwt_key").map(|path| read_secret(Path::new(path))).transpose()?;
+        Ok(Self { secret, public: public.unwrap_or_default() })
+    }
 }
 
 /// The files of the keys, for the controller's trials.
 pub(crate) fn token_key_things(config: &Config, own_key: Option<&Path>) -> Vec<Thing> {
+    let mut things = api_key_things(config, own_key);
+    let parameters = config.http_auth_parameters();
+    if !parameters.is_empty() {
+        let read = move || TokenKeys::read_named(&parameters).map(drop);
+        things.push(Thing::new("SlurmctldHttpAuthParameters", "its keys", read));
+    }
+    things
+}
+
+fn api_key_things(config: &Config, own_key: Option<&Path>) -> Vec<Thing> {
     let mut things = Vec::new();
     if !config.takes_web_tokens(own_key.is_some()) {
         return things;

@@ -55,6 +55,12 @@ impl TokenRules {
         })
     }
 
+    /// The rules of `SlurmctldHttpAuthParameters`.
+    pub(super) fn read_for_metrics(config: &Config) -> Result<Self, String> {
+        let parameters = config.http_auth_parameters();
+        Ok(Self { keys: TokenKeys::read_named(&parameters)?, parameters, ..Self::default() })
+    }
+
     /// `None`: this controller has no secret to sign with.
     pub(crate) fn create(&self, user: &str, now_s: u64, lifespan_s: u32) -> Option<String> {
         self.sign(&json!({ "exp": now_s + u64::from(lifespan_s), "iat": now_s, "sun": user }))

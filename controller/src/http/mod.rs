@@ -4,7 +4,7 @@
 //! Prometheus, load balancers ── GET, HTTP/1.1 ─► SlurmctldPort ◄─ gRPC, HTTP/2 ── clients, nodes
 //! ```
 //!
-//! Readers are not authenticated, so these pages name no job, node or user. They show numbers only, and numbers of single users
+//! By default anyone may read, so these pages name no job, node or user. They show numbers only, and numbers of single users
 //! only where `PrivateData` hides nothing ([`privacy`]). They change nothing, and their cost is bounded: no table is walked, and
 //! requests that arrive at the same time share one answer ([`coalescing`]).
 //!

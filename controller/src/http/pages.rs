@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::Router;
 use axum::extract::{Path, Request, State};
-use axum::http::{HeaderName, StatusCode, Version, header};
+use axum::http::{HeaderMap, HeaderName, StatusCode, Version, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use bytes::Bytes;
@@ -49,27 +49,27 @@ async fn not_found(request: Request) -> Response {
     (StatusCode::NOT_FOUND, "not found: there are /metrics, /healthz and /readyz\n").into_response()
 }
 
-async fn metrics(State(shared): State<Arc<Shared>>) -> Answer {
+async fn metrics(State(shared): State<Arc<Shared>>, headers: HeaderMap) -> Answer {
+    if let Err((status, why)) = privacy::check_reader(&shared.controller, &headers).await {
+        return (status, [(header::CONTENT_TYPE, TEXT)], why.into());
+    }
     shared.metrics.get(async { figures(&shared.controller) }).await
 }
 
 fn figures(controller: &ControllerContext) -> Answer {
-    if let Some(why) = privacy::refuses_all(controller) {
-        return (StatusCode::FORBIDDEN, [(header::CONTENT_TYPE, TEXT)], why.into());
-    }
     match page::encode(Figures::take(controller)) {
         Ok(text) => (StatusCode::OK, [(header::CONTENT_TYPE, page::CONTENT_TYPE)], text.into()),
         Err(why) => (StatusCode::INTERNAL_SERVER_ERROR, [(header::CONTENT_TYPE, TEXT)], format!("{why}\n").into()),
     }
 }
 
-async fn site_metrics(State(shared): State<Arc<Shared>>, Path(name): Path<String>) -> Answer {
+async fn site_metrics(State(shared): State<Arc<Shared>>, Path(name): Path<String>, headers: HeaderMap) -> Answer {
     let Some(page) = PAGES.iter().position(|page| *page == name) else {
         let text = format!("not found: below /metrics/ there are {}\n", PAGES.join(", "));
         return (StatusCode::NOT_FOUND, [(header::CONTENT_TYPE, TEXT)], text.into());
     };
-    if let Some(why) = privacy::refuses_names(&shared.controller) {
-        return (StatusCode::FORBIDDEN, [(header::CONTENT_TYPE, TEXT)], why.into());
+    if let Err((status, why)) = privacy::check_reader_of_names(&shared.controller, &headers).await {
+        return (status, [(header::CONTENT_TYPE, TEXT)], why.into());
     }
     (StatusCode::OK, [(header::CONTENT_TYPE, page::CONTENT_TYPE)], shared.site.get(&shared.controller, page).await)
 }

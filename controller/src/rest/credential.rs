@@ -4,27 +4,20 @@ use axum::http::{HeaderMap, header};
 use muster_proto::wire::WebToken;
 
 use super::origins::is_from_script;
+use crate::auth::token_in;
 
 /// `None`: there is no token, or more than one.
 pub(super) fn token_of(headers: &HeaderMap, cluster: &str) -> Option<WebToken> {
-    let texts = |name: &str| headers.get_all(name).into_iter().map(|value| String::from_utf8_lossy(value.as_bytes()));
-    let bearer = texts(header::AUTHORIZATION.as_str()).filter_map(|value| {
-        let (scheme, token) = value.split_once(' ')?;
-        scheme.eq_ignore_ascii_case("bearer").then(|| token.trim().to_owned())
-    });
-    let mut tokens: Vec<String> = texts("x-slurm-user-token").map(String::from).chain(bearer).collect();
+    let mut tokens = Vec::new();
     // A browser sends the cookie also when a page on another port or host of the site has made the request.
-    if tokens.is_empty() && is_from_script(headers) {
+    if is_from_script(headers) {
         let start = cookie_start(cluster);
-        for cookies in texts(header::COOKIE.as_str()) {
+        for value in headers.get_all(header::COOKIE) {
+            let cookies = String::from_utf8_lossy(value.as_bytes());
             tokens.extend(cookies.split(';').filter_map(|it| it.trim().strip_prefix(&start)).map(str::to_owned));
         }
     }
-    let [token] = tokens.try_into().ok()?;
-    // A proxy may have added its name to one that the client has sent.
-    let mut users = texts("x-slurm-user-name");
-    let user = users.next().unwrap_or_default().into_owned();
-    users.next().is_none().then_some(WebToken { token, user })
+    token_in(headers, tokens)
 }
 
 /// The value of `Set-Cookie`. A lifespan of 0 removes the cookie.

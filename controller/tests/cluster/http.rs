@@ -73,7 +73,7 @@ async fn private_data_hides_users_and_unknown_readers_see_nothing_where_some_wer
     assert!(!page.contains("uid="), "{page}");
     private.stop().await;
     let named = with_conf("MetricsAuthUsers=prometheus\n").await;
-    assert_eq!(get(&named, "/metrics").await.0, 403);
+    assert_eq!(get(&named, "/metrics").await.0, 401);
     named.stop().await;
 }
 

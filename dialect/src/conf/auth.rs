@@ -1,4 +1,6 @@
-//! The settings of `auth/slurm` and `auth/none`.
+//! The settings of `auth/slurm` and `auth/none`, and of the tokens for metrics.
+
+use std::collections::BTreeMap;
 
 use super::Config;
 
@@ -35,6 +37,13 @@ impl Config {
     pub fn accepts_both(&self) -> bool {
         let other = if self.signs_with_key() { "munge" } else { "slurm" };
         self.plugins("AuthAltTypes").iter().any(|plugin| plugin == other)
+    }
+
+    /// `SlurmctldHttpAuthParameters`, with the words in lower case.
+    pub fn http_auth_parameters(&self) -> BTreeMap<String, String> {
+        let list = self.setting("SlurmctldHttpAuthParameters").map(ToString::to_string).unwrap_or_default();
+        let pairs = list.split_terminator(',').map(|item| item.split_once('=').unwrap_or((item, "")));
+        pairs.map(|(word, value)| (word.to_ascii_lowercase(), value.to_owned())).collect()
     }
 
     /// `AuthInfo=use_client_ids`, which has no effect with munge.

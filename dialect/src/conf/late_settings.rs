@@ -161,6 +161,7 @@ const ALL: &[LateSetting] = &[
     key("use_jwt_client_ids", 12, |config| config.auth_alt_parameters.contains_key("use_jwt_client_ids")).at_once(),
     key("use_jwt_client_ids_only", 12, |config| config.auth_alt_parameters.contains_key("use_jwt_client_ids_only"))
         .at_once(),
+    key("SlurmctldHttpAuthParameters", 12, |config| is_on(config, "SlurmctldHttpAuthParameters")).at_once(),
     key("DestDir for sbcast", 12, |config| config.bcast_parameters.contains_key("destdir")).at_once(),
 ];
 
