@@ -30,7 +30,7 @@ pub(crate) fn compose(cluster: &Cluster, row: &OutboxRow) -> Option<Mail> {
         all.push(("MUSTER_WARNING", row.warning.clone()));
     }
     let qualified = |to: &str| match &config.conf.mail_domain {
-        Some(domain) if !to.contains('@') => format!("{to}@{domain}"),
+        Some(domain) if job.spec().notify.mail_user.is_empty() && !to.contains('@') => format!("{to}@{domain}"),
         _ => to.to_owned(),
     };
     Some(Mail {

@@ -395,5 +395,9 @@ pub(crate) const OTHERS: &[Field<Job>] = &[
 pub(super) fn mail_user(job: &Job) -> Value<'_> {
     let (given, domain) = (&job.spec.notify.mail_user, &job.info.mail_domain);
     let user = if given.is_empty() { &job.spec.identity.user_name } else { given };
-    if domain.is_empty() || user.contains('@') { text(user) } else { made(format!("{user}@{domain}")) }
+    if domain.is_empty() || !given.is_empty() || user.contains('@') {
+        text(user)
+    } else {
+        made(format!("{user}@{domain}"))
+    }
 }
