@@ -57,7 +57,13 @@ impl Client {
     }
 
     pub(crate) async fn nodes(&self) -> Result<NodeList, Refusal> {
-        match self.list(request::Body::ListNodes(ListNodes::default())).await {
+        self.named_nodes("").await
+    }
+
+    /// The nodes of a host list. An empty list means all.
+    pub(super) async fn named_nodes(&self, list: &str) -> Result<NodeList, Refusal> {
+        let question = ListNodes { names: list.to_owned(), ..ListNodes::default() };
+        match self.list(request::Body::ListNodes(question)).await {
             Ok(reply::Body::Nodes(list)) => Ok(list),
             other => Err(refusal(other)),
         }

@@ -8,6 +8,19 @@ use super::draft::{Draft, Source};
 use crate::connect::{Reporter, Site};
 
 impl Draft {
+    /// Replaces functions in `--nodelist` and `--exclude`, so that their nodes can be counted. Call it outside of `block_on`.
+    pub(crate) fn expand_host_lists(&mut self, site: &Site, reporter: Reporter) {
+        // With `-M`, the leader of the chosen cluster does it.
+        if self.client.cluster.is_some() {
+            return;
+        }
+        for list in [&mut self.job.request.required_nodes, &mut self.job.request.excluded_nodes] {
+            if let Some(names) = site.expand_functions(list, reporter) {
+                *list = names;
+            }
+        }
+    }
+
     /// # Errors
     /// The options contradict each other.
     pub(super) fn complete_counts(&mut self, site: &Site, kind: JobKind) -> Result<(), OptionError> {

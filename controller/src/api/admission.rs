@@ -36,6 +36,7 @@ impl Call<'_> {
             self.check_array_tasks(spec)?;
         }
         name_cpu_frequency(&mut job);
+        job.spec.iter_mut().chain(&mut job.components).for_each(|it| self.expand_job_lists(it));
         if !self.has(Feature::SpecResources) {
             // Older releases ran such a job without these options, so an upgrade must not refuse it.
             job.spec.iter_mut().chain(&mut job.components).for_each(|it| it.request.clear_spec_options());
@@ -101,8 +102,9 @@ impl Call<'_> {
         if let Some(first) = self.first_answer().await? {
             return Ok(done(first.message, first.count, first.version));
         }
-        let update = Box::pin(self.filter_update(UpdateJob { filtered: None, ..update })).await?;
+        let mut update = Box::pin(self.filter_update(UpdateJob { filtered: None, ..update })).await?;
         update.spec.iter().try_for_each(check_name)?;
+        update.spec.iter_mut().for_each(|it| self.expand_job_lists(it));
         let message = update.filtered.clone().unwrap_or_default().message;
         self.check_shrink(&update).await.map_err(|refusal| with_message(refusal, &message))?;
         self.change(command::Body::UpdateJob(update)).await.map_err(|refusal| with_message(refusal, &message))

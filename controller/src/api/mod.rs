@@ -26,6 +26,7 @@ mod fence;
 mod filter;
 mod filter_test;
 mod host_configs;
+mod host_functions;
 mod import;
 mod init;
 mod job_file;

@@ -74,10 +74,11 @@ fn pong(controller: &ControllerContext) -> reply::Body {
 }
 
 impl Call<'_> {
-    async fn route(&self, body: request::Body) -> Result<ApiReply, Refusal> {
+    async fn route(&self, mut body: request::Body) -> Result<ApiReply, Refusal> {
         use command::Body as Command;
         use request::Body;
         self.check_not_revoked()?;
+        self.expand_host_lists(&mut body);
         let result = match body {
             Body::Submit(request) => Box::pin(self.submit(request)).await,
             Body::MakeStep(request) => self.make_step(request).await,

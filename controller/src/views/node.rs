@@ -29,7 +29,8 @@ pub(crate) async fn nodes(
         return Err(Refusal::denied());
     }
     let list = NodeList { now_ms: member.now_ms(), index: member.local.applied(), ..NodeList::default() };
-    let names = names(&request.names)?;
+    let expanded = member.local.read(|cluster| cluster.inventory()).expand_functions(&request.names);
+    let names = names(&request.names, expanded)?;
     let is_shown = |node: &Arc<Node>| {
         let is_named = names.as_ref().is_none_or(|names| names.contains(node.name()));
         is_named && !node.is_retired()
@@ -49,11 +50,12 @@ pub(crate) async fn nodes(
     Ok((nodes.into_iter().map(row), list))
 }
 
-fn names(hosts: &str) -> Result<Option<BTreeSet<String>>, Refusal> {
+fn names(hosts: &str, expanded: Option<String>) -> Result<Option<BTreeSet<String>>, Refusal> {
     if hosts.is_empty() {
         return Ok(None);
     }
-    let parsed = hostlist::parse(hosts).map_err(|_| Refusal::slurm(errno::ESLURM_INVALID_NODE_NAME))?;
+    let parsed = hostlist::parse(expanded.as_deref().unwrap_or(hosts))
+        .map_err(|_| Refusal::slurm(errno::ESLURM_INVALID_NODE_NAME))?;
     Ok(Some(parsed.into_iter().collect()))
 }
 

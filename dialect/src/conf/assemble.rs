@@ -135,6 +135,7 @@ impl Parts {
             cgroup: self.cgroup,
             oci: None,
             has_later_settings: false,
+            has_feature_function: false,
             extensions: Vec::new(),
             extension_includes: Vec::new(),
             topology: self.topology,

@@ -75,6 +75,7 @@ pub(super) struct Findings {
     dropped: usize,
     /// The files have a setting of a later Slurm.
     pub(super) has_later_settings: bool,
+    pub(super) has_feature_function: bool,
 }
 
 impl Findings {

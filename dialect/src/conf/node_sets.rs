@@ -38,8 +38,7 @@ pub(super) fn read(pairs: &[Pair], nodes: &Nodes, sets: &[NodeSet], findings: &m
     }
     let mut chosen = Vec::new();
     if let Some(feature) = fields.text("Feature") {
-        let having = nodes.list.iter().zip(0u32..).filter(|(node, _)| node.features.iter().any(|own| own == feature));
-        chosen.extend(having.map(|(_, index)| index));
+        chosen.extend(with_feature(nodes, feature));
     }
     if let Some(written) = fields.text("Nodes").filter(|written| !written.is_empty()) {
         let place = fields.place("Nodes");
@@ -90,6 +89,9 @@ impl Members<'_> {
                 used.push(name);
             } else if name.eq_ignore_ascii_case("ALL") {
                 chosen.extend(all.clone());
+            } else if let Some(("feature", feature)) = crate::hostlist::function(&name) {
+                chosen.extend(with_feature(self.nodes, feature));
+                findings.has_feature_function = true;
             } else {
                 unknown.push(name);
             }
@@ -100,6 +102,11 @@ impl Members<'_> {
         }
         chosen
     }
+}
+
+fn with_feature(nodes: &Nodes, feature: &str) -> impl Iterator<Item = u32> {
+    let having = nodes.list.iter().zip(0u32..).filter(move |(node, _)| node.features.iter().any(|own| own == feature));
+    having.map(|(_, index)| index)
 }
 
 fn sorted(mut indices: Vec<u32>) -> Vec<u32> {

@@ -6,9 +6,11 @@
 
 mod expand;
 mod fold;
+mod functions;
 
 pub use expand::{HOSTS_MAX, HostlistError, NAME_BYTES_MAX, each, parse};
 pub use fold::{fold, fold_sorted, sort};
+pub use functions::{function, replace_functions};
 
 /// Numbers of nodes in the list of `--nodes`. Each job keeps them.
 pub const NODE_COUNTS_MAX: usize = 4_096;

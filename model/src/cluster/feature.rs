@@ -157,6 +157,7 @@ features! {
     SpecResources = 12, "Jobs can have `--thread-spec`, and `--core-spec` can take the cores that a node keeps for the system.";
     BatchFeatures = 12, "`sbatch --batch` chooses the node of the script.";
     SharingAcrossPartitions = 12, "Without preemption and gangs, jobs of different partitions with `OverSubscribe` share cores.";
+    FeatureFunction = 12, "`Nodes=` of a partition or a node set may have `feature{NAME}`.";
     TasksShareLast = 12, "With `--overcommit` or `--ntasks-per-core`, a step fills all its nodes before tasks share a CPU or core.";
     ExtensionIncludes = 12, "`helpers.conf` and `job_container.conf` may have `Include`.";
     NamespaceYaml = 12, "`namespace.yaml` acts.";

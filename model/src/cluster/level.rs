@@ -17,6 +17,7 @@ pub fn setting_beyond(config: &Config, level: u32) -> Option<String> {
         ("a Purge or Archive key", config.retention.is_named, Feature::Retention),
         ("AuthType=auth/slurm", config.signs_with_key(), Feature::SlurmKey),
         ("this form of topology.yaml", config.has_converted_topologies(), Feature::ConvertedTopologies),
+        ("feature{} in Nodes", config.has_feature_function, Feature::FeatureFunction),
         ("a setting of Slurm 26.11", config.has_later_settings, Feature::LaterSettings),
     ];
     let (name, _, needed) = settings.into_iter().find(|(_, is_set, needed)| *is_set && !needed.is_in(level))?;

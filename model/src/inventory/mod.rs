@@ -4,6 +4,7 @@
 mod awaited;
 mod extras;
 mod gpu_defaults;
+mod host_functions;
 mod node_types;
 mod nodes_and_partitions;
 mod power;

@@ -42,6 +42,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
             return report(&bad, reporter);
         }
         draft.report_options(reporter);
+        draft.expand_host_lists(&site, reporter);
         drafts.push(draft);
     }
     let reporter = drafts[0].client.reporter(reporter);

@@ -65,7 +65,8 @@ fn prepare(parsed: &[Parsed], site: &Site, words: &[String], reporter: Reporter)
     let bytes_max = site.scheduler_number("max_script_size").unwrap_or(SCRIPT_BYTES_DEFAULT);
     let script = origin.read(bytes_max).map_err(|error| told(error.to_string()))?;
     let variables = Variables::of_this_process();
-    let drafts = drafts(parsed, &script, &origin, &variables, reporter)?;
+    let mut drafts = drafts(parsed, &script, &origin, &variables, reporter)?;
+    drafts.iter_mut().for_each(|draft| draft.expand_host_lists(site, reporter));
     let variables = if plugins::are_loaded() { Variables::of_this_process() } else { variables };
     // The last component has options such as --parsable of all others.
     let (draft, wishes) = (&drafts[0], drafts[drafts.len() - 1].client.clone());

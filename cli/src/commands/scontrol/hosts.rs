@@ -1,4 +1,4 @@
-//! Verbs and entities that need no cluster: host lists and error numbers.
+//! Host lists and error numbers. Only a list with a function such as `feature{gpu}` needs a cluster.
 
 use muster_dialect::errno::SlurmError;
 use muster_dialect::hostlist::{self, HostlistError};
@@ -9,11 +9,24 @@ use super::Control;
 pub(super) fn names(control: &Control, text: Option<&str>) -> u8 {
     let list = text.map(str::to_owned).or_else(|| std::env::var("SLURM_JOB_NODELIST").ok());
     let list = list.or_else(|| std::env::var("SLURM_NODELIST").ok()).unwrap_or_default();
-    match hostlist::parse(&list) {
+    match parse(control, &list) {
         Ok(names) if names.is_empty() => control.fail("scontrol: error: host list is empty"),
         Ok(names) => control.print(&(names.join("\n") + "\n")),
         Err(error) => malformed(control, &list, &error),
     }
+}
+
+/// The names of a list. As in Slurm, a function that the cluster does not know causes a message, and stays as a name.
+pub(super) fn parse(control: &Control, list: &str) -> Result<Vec<String>, HostlistError> {
+    let names = hostlist::parse(list)?;
+    if names.iter().all(|name| hostlist::function(name).is_none()) {
+        return Ok(names);
+    }
+    let Some(expanded) = control.site().ok().and_then(|site| site.expand_functions(list, control.reporter)) else {
+        control.reporter.error("hostlist_create_client: controller failed to expand hostlist function");
+        return Ok(names);
+    };
+    hostlist::parse(&expanded)
 }
 
 /// As in Slurm, an invalid range causes a message, but not a failure. An unclosed bracket is an error here.
@@ -39,7 +52,7 @@ pub(super) fn folded(control: &Control, text: Option<&str>, sorted: bool) -> u8 
     } else {
         text.to_owned()
     };
-    match hostlist::parse(&list) {
+    match parse(control, &list) {
         Ok(names) if sorted => control.print(&(hostlist::fold_sorted(&names) + "\n")),
         Ok(names) => control.print(&(hostlist::fold(&names) + "\n")),
         Err(error) => malformed(control, &list, &error),

@@ -97,6 +97,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(chosen) => chosen.unwrap_or(site),
         Err(code) => return code,
     };
+    draft.expand_host_lists(&site, reporter);
     match inside.reach(&site, reporter) {
         Ok(reach) if draft.client.test_only && matches!(inside, Inside::Nothing) => {
             match StepDraft::of(&draft, &parsed.operands, &here, &site, &inside) {

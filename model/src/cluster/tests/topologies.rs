@@ -115,3 +115,19 @@ fn a_component_with_exclusive_topo_shares_its_block_with_no_other_one() {
         assert_eq!([nodes_of(&scene, sluid), nodes_of(&scene, sluid + 1)], [[0], [node]]);
     }
 }
+
+#[test]
+fn functions_stand_for_the_nodes_of_a_feature_or_a_block() {
+    let inventory = scene().cluster.inventory();
+    for (list, nodes) in [
+        ("feature{slow},n1,n3", Some("n[1,3-4]")),
+        ("feature{none}", Some("")),
+        ("block{b}", Some("n[3-4]")),
+        ("blockwith{n2}", Some("n[1-2]")),
+        ("switch{s1}", None),
+        ("rack{a}", None),
+        ("n2,n1", None),
+    ] {
+        assert_eq!(inventory.expand_functions(list).as_deref(), nodes, "{list}");
+    }
+}

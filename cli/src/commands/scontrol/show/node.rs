@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
-use muster_dialect::hostlist;
 use muster_fields::records::Node;
 use muster_fields::text::show_node;
 
-use super::super::Control;
+use super::super::{Control, hosts};
 use crate::connect::block_on;
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
-    let names = match id.map(hostlist::parse) {
+    let names = match id.map(|list| hosts::parse(control, list)) {
         None => Vec::new(),
         Some(Ok(names)) => names,
         Some(Err(_)) => return control.fail(&format!("Invalid node name {}", id.unwrap_or_default())),
