@@ -76,7 +76,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         job = json.loads(self.rfile.read(int(self.headers['Content-Length'])))
         path = re.sub('-[0-9a-f]{16}-', '-TAG-', self.path).replace(job['sluid'], 'SLUID')
-        print(path, self.headers['Authorization'], job['job_name'], job['tres_req_raw'])
+        print(path, self.headers['Authorization'], job['job_name'], job['tres_req_raw'], *job.get('script', '').split()[-1:])
         self.send_error(409 if self.path in stored else 503)
         stored.add(self.path)
 server, tls = http.server.HTTPServer(('127.0.0.1', 9200), Handler), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -104,6 +104,13 @@ expect_part 'JobCompLoc has *** in place of its password' "$ERR"
 feed elasticsearch https://ApiKey:a2V5%3D@127.0.0.1:9200/slurm/_create
 end_job keyed
 await 30 '*ApiKey a2V5= keyed *' received posts
+await 20 '0 1' backlog_and_dropped
+
+sed -i 's/^MinJobAge=.*/MinJobAge=300/' "$SLURM_CONF"
+echo JobCompParams=send_script >>"$SLURM_CONF"
+must scontrol reconfigure
+submit alice -J sent --wrap ': last-word'
+await 30 '* sent * last-word*' received posts
 await 20 '0 1' backlog_and_dropped
 
 feed script /bin/false

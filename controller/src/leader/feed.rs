@@ -17,7 +17,7 @@ use crate::services::feed::Receiver;
 use crate::services::health::Witness;
 use crate::services::program::ProgramKind;
 use crate::services::script::one_line;
-use crate::views::Completions;
+use crate::views::{Completions, queued_script};
 
 /// Deliveries are committed after this time. The next leader repeats those that were not.
 const COMMIT_AFTER: Duration = Duration::from_millis(200);
@@ -131,10 +131,15 @@ impl Sender {
                 continue;
             };
             // The row stays, because another controller may have a good copy.
-            let Some(record) = view.record(&row) else {
+            let Some(mut record) = view.record(&row) else {
                 failure = Some(damage_text(Table::Feed, &position.to_be_bytes()));
                 continue;
             };
+            if receiver.config.conf.plugins("JobCompParams").iter().any(|word| word == "send_script") {
+                // The backlog keeps no scripts.
+                let script = queued_script(&self.term.member, record.job.row.sluid);
+                record.job.stored_script = String::from_utf8_lossy(&script).into_owned();
+            }
             let controller = &self.term.controller;
             let is_too_old = record.job.now_ms.saturating_sub(record.job.row.end_ms) > RECORD_AGE_MS_MAX;
             let sent = Instant::now();

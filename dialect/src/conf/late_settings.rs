@@ -162,6 +162,7 @@ const ALL: &[LateSetting] = &[
     key("use_jwt_client_ids_only", 12, |config| config.auth_alt_parameters.contains_key("use_jwt_client_ids_only"))
         .at_once(),
     key("SlurmctldHttpAuthParameters", 12, |config| is_on(config, "SlurmctldHttpAuthParameters")).at_once(),
+    key("send_script", 12, |config| is_listed(config, "JobCompParams", "send_script")).at_once(),
     key("DestDir for sbcast", 12, |config| config.bcast_parameters.contains_key("destdir")).at_once(),
 ];
 

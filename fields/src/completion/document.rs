@@ -40,6 +40,7 @@ impl Completion {
             ("elapsed", elapsed_s.into()),
             ("parent_accounts", text(&self.parent_accounts)),
             ("restart_cnt", (row.restarts != 0).then_some(row.restarts).into()),
+            ("script", text(&self.job.stored_script)),
             ("state", self.state().into()),
             ("time_limit", self.limit_s().into()),
         ]

@@ -95,7 +95,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("JobAcctGatherType", Plugin("jobacct_gather", &["none", "linux", "cgroup"]), "jobacct_gather/none"),
     inert("JobCompHost", Text, "localhost"),
     acted("JobCompLoc", Text, ""),
-    inert("JobCompParams", Text, ""),
+    acted("JobCompParams", Text, ""),
     inert("JobCompPass", Text, ""),
     inert("JobCompPassScript", Text, ""),
     inert("JobCompPort", Number(U32), "0"),

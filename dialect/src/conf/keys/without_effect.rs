@@ -33,7 +33,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("SlurmctldParameters=reconfig_on_restart", Harmless("nodes always have the active configuration")),
     ("ArchiveJobEnv ArchiveJobScript ArchiveSuspend PurgeJobEnvAfter PurgeJobScriptAfter PurgeSuspendAfter", Harmless("these records are purged with their job")),
     ("DependencyParameters=disable_remote_singleton FederationParameters", Harmless("there are no federations")),
-    ("JobCompHost JobCompParams JobCompPass JobCompPassScript JobCompPort JobCompUser", Harmless("the feeds that Muster has need only `JobCompLoc`")),
+    ("JobCompHost JobCompPass JobCompPassScript JobCompPort JobCompUser", Harmless("the feeds that Muster has need only `JobCompLoc`")),
     ("JobAcctGatherFrequency", Harmless("only the interval of tasks takes effect. Energy is sampled at `AcctGatherNodeFreq`")),
     ("MCSParameters PriorityParameters PrioritySiteFactorParameters", Harmless("it belongs to a plugin, which has its own row")),
     ("SwitchParameters", Harmless("only `imex_channel_count` takes effect. The other options belong to plugins that have their own row")),
