@@ -16,6 +16,14 @@ write_site_files() { (umask 077 && head -c 32 /dev/urandom >"$KEY"); }
 
 token() { scontrol token "username=$1" | sed 's/^SLURM_JWT=//'; }
 
+base64url() { basenc -w0 --base64url | tr -d =; }
+# signed ALGORITHM CLAIMS ARGUMENT OF OPENSSL...
+signed() {
+  local text
+  text=$(printf '{"alg":"%s","kid":"one"}' "$1" | base64url).$(printf %s "$2" | base64url)
+  echo "$text.$(printf %s "$text" | openssl dgst -sha256 -binary "${@:3}" | base64url)"
+}
+
 # A controller that was just killed refuses connections.
 await_api() { until_true 60 "the API" curl -s --noproxy '*' -o /dev/null "$URL" || exit 1; }
 

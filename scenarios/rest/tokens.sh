@@ -4,13 +4,6 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 
-base64url() { basenc -w0 --base64url | tr -d =; }
-# signed ALGORITHM CLAIMS ARGUMENT OF OPENSSL...
-signed() {
-  local text
-  text=$(printf '{"alg":"%s","kid":"one"}' "$1" | base64url).$(printf %s "$2" | base64url)
-  echo "$text.$(printf %s "$text" | openssl dgst -sha256 -binary "${@:3}" | base64url)"
-}
 write_site_files() {
   local modulus
   (umask 077 && head -c 32 /dev/urandom >"$KEY")
