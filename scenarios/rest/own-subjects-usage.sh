@@ -34,3 +34,18 @@ expect "$(sreport -nP -t seconds cluster AccountUtilizationByUser start=2024-02-
   "$(got '.associations[] | "\(.account)|\(.user)|\(.accounting[] | select(.TRES.type == "cpu").allocated.seconds)"' | sort)"
 must_api "$ROOT" GET "associations?$PERIOD"
 expect '[]' "$(got '[.associations[].accounting[]]')" "without the flag"
+
+# sreport takes the same report from its input, and goes on after an error.
+REPORT=(user top start=2024-02-01 end=2024-05-01)
+printf '%s\n' bogus parsable2 'time hours' "${REPORT[*]}" '!!' exit version | sreport -n >out 2>&1
+expect 1 $? "the exit code after an error"
+LINES_OF_REPORT=$(sreport -nP -t hours "${REPORT[@]}")
+expect "sreport: bogus
+invalid keyword: bogus
+sreport: parsable2
+sreport: time hours
+sreport: ${REPORT[*]}
+$LINES_OF_REPORT
+sreport: !!
+$LINES_OF_REPORT
+sreport: exit" "$(<out)"
