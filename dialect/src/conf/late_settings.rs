@@ -145,6 +145,7 @@ const ALL: &[LateSetting] = &[
         is_listed(config, "LaunchParameters", "interactive_step_set_cpu_freq")
     })
     .at_once(),
+    key("assoc_limit_stop", 12, |config| config.scheduler_parameters.contains_key("assoc_limit_stop")).at_once(),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

@@ -14,6 +14,7 @@
 mod claims;
 mod contend;
 mod het;
+mod limit_stop;
 mod restarts;
 mod time_min;
 
@@ -229,6 +230,8 @@ impl Cycle<'_> {
             let Some(turn) = next else { return };
             if let Some((prepared, reason)) = self.look_at(turn) {
                 self.wait(turn, prepared, reason);
+            } else if self.stops_at_limits() {
+                self.wait_at_limit(turn);
             }
             self.known.last = Some(turn.position).filter(|_| self.is_first_part_over());
             if self.known.reserved.get(&turn.place.scope).is_some_and(|count| *count >= self.limits.reserved) {
@@ -600,13 +603,13 @@ impl Skip for First<'_, '_> {
 
     /// Listings explain the limits, so these jobs need no look.
     fn is_at_limit(&self, scope: &Scope, queue: &ClassQueue, least: &Demand) -> bool {
-        MayFit(self.cycle).is_at_limit(scope, queue, least)
+        !self.cycle.stops_at_limits() && MayFit(self.cycle).is_at_limit(scope, queue, least)
     }
 
     fn is_closed(&self, class: u64, queue: &ClassQueue, place: &Place) -> bool {
         (self.explained && self.cycle.is_left_out(class, place))
             || (self.explained && self.cycle.known.unplanned.contains(&(class, place.number)))
-            || self.cycle.known.at_limit.contains(&(class, place.number))
+            || self.cycle.skips_at_limit((class, place.number))
             || self.cycle.is_over_misfits(queue)
     }
 }

@@ -25,6 +25,8 @@ pub(super) struct Known {
     pub(super) full: BTreeSet<(u64, usize)>,
     /// The same because of a limit of their association or QOS.
     pub(super) at_limit: BTreeSet<(u64, usize)>,
+    /// The classes of `at_limit` that `assoc_limit_stop` has dealt with.
+    pub(super) stopped: BTreeSet<(u64, usize)>,
     /// Classes whose further jobs have to wait, and get no planned start.
     pub(super) unplanned: BTreeSet<(u64, usize)>,
     /// Jobs of each user that seemed to fit, and did not.

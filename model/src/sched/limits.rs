@@ -30,6 +30,8 @@ pub struct Limits {
     /// `bf_shortest_first`: free nodes take the job with the shortest time limit first. It passes only jobs that have
     /// waited for less than this, seconds. `None`: off.
     pub shortest_first_s: Option<u32>,
+    /// `assoc_limit_stop`: nodes are also kept free for jobs that wait for a limit.
+    pub stops_at_limits: bool,
     /// Placements of one plan.
     pub max_placements: usize,
     /// Reasons in one plan why jobs wait. Applying them blocks all other commands, so the rest follows in the next plan.
@@ -50,6 +52,7 @@ impl Default for Limits {
             bf_window_s: 24 * 3600,
             bf_resolution_s: 60,
             shortest_first_s: None,
+            stops_at_limits: false,
             max_placements: 1_000,
             max_waiting_jobs: 1_000,
             estimates: true,
@@ -86,6 +89,7 @@ impl Limits {
                 .scheduler_parameters
                 .get("bf_shortest_first")
                 .map(|minutes| minutes.parse().unwrap_or(PASSED_MINUTES).saturating_mul(60)),
+            stops_at_limits: config.conf.has_word(&parameters::ASSOC_LIMIT_STOP),
             ..default
         }
     }

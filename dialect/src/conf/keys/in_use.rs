@@ -3,6 +3,7 @@
 /// SchedulerParameters
 pub(super) const SCHEDULER: &[&str] = &[
     "allow_zero_lic",
+    "assoc_limit_stop",
     "bf_continue",
     "bf_interval",
     "bf_job_part_count_reserve",

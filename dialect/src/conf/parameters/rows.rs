@@ -103,6 +103,8 @@ pub const IGNORE_PREFER_VALIDATION: Word = word("SchedulerParameters", "ignore_p
 pub const REQUEUE_ON_RESUME_FAILURE: Word = word("SchedulerParameters", "requeue_on_resume_failure", Flag, "", "A batch job whose node does not resume in time is requeued, also with `--no-requeue`.");
 #[rustfmt::skip]
 pub const USER_RESERVATION_DELETE: Word = word("SlurmctldParameters", "user_resv_delete", Flag, "", "Each user who may run in a reservation may delete it.");
+#[rustfmt::skip]
+pub const ASSOC_LIMIT_STOP: Word = word("SchedulerParameters", "assoc_limit_stop", Flag, "", "Nodes are kept free for a job that waits for a limit of its association or QOS.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -147,6 +149,7 @@ pub const ALL: &[Word] = &[
     word("PreemptParameters", "suspend_grace_time", COUNT, "", "Seconds between SIGTSTP and the stop of a suspended job. Without it, there is no SIGTSTP."),
     word("PreemptParameters", "youngest_first", Flag, "", "The jobs that started last are preempted first, whatever their rank."),
     ALLOW_ZERO_LICENSES,
+    ASSOC_LIMIT_STOP,
     word("SchedulerParameters", "bf_continue", Flag, "", "Muster always does this."),
     BF_INTERVAL,
     BF_RESERVE_COUNT,

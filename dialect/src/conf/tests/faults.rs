@@ -162,7 +162,7 @@ fn of_debug_flags_only_those_that_nothing_follows_from_are_noted() {
 fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
     // (line, whether it would keep something out)
     for (line, is_guard) in [
-        ("SchedulerParameters=assoc_limit_stop", false),
+        ("SchedulerParameters=defer", false),
         ("InactiveLimit=30", false),
         ("NamespaceType=namespace/tmpfs", true),
         ("NamespaceType=namespace/linux", true),

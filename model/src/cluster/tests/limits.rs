@@ -297,3 +297,21 @@ fn a_whole_node_meets_a_minimum_of_gpus_that_it_has() {
     assert_eq!(schedule(&mut scene), [whole]);
     assert!(reason(&scene, shared).is_some());
 }
+
+#[test]
+fn with_assoc_limit_stop_only_short_jobs_pass_one_at_its_limit() {
+    for (lines, passing) in [
+        ("", [true, true]),
+        ("SchedulerParameters=assoc_limit_stop", [false, true]),
+        ("SchedulerParameters=assoc_limit_stop\nSchedulerType=sched/builtin", [false, false]),
+    ] {
+        let mut scene = site_with(&format!("{ENFORCED}{CONF}{lines}"));
+        set_limit(&mut scene, "alice", LimitKind::MaxJobs, "", 1);
+        scene.run(job("alice", 1), &[(0, 1)]);
+        scene.submit(job("alice", 16));
+        let later = [3_600, 60]
+            .map(|limit_s| scene.submit(changed(job("bob", 1), |it| it.timing.time_limit_s = Some(limit_s))));
+        let plan = Standing::of(&scene.cluster).plan(&Limits::of(scene.cluster.config().unwrap()));
+        assert_eq!(later.map(|sluid| plan.placements.iter().any(|it| it.sluid == sluid)), passing, "{lines}");
+    }
+}

@@ -4,6 +4,7 @@ use crate::sched::Limits;
 use crate::sched::testing::World;
 
 const MAIN_ONLY: Limits = Limits {
+    stops_at_limits: false,
     bf_interval_s: 30,
     max_jobs_main: 1_000,
     max_jobs_backfill: 0,
