@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use muster_dialect::conf::parameters::PACK_SERIAL_AT_END;
+use muster_dialect::conf::parameters;
 use muster_dialect::conf::{AccountingEnforce, Config, Consumable, FeatureHelpers, NodePlaces, SelectType, Topologies};
 use muster_dialect::hostlist;
 use muster_dialect::tres::{GPU, TresName};
@@ -52,6 +52,8 @@ pub struct Select {
     pub block_cores: bool,
     /// `pack_serial_at_end`: jobs of one CPU get the last nodes.
     pub packs_serial_at_end: bool,
+    /// `time_min_as_soft_limit`: planned starts do not shorten the time limit of a job.
+    pub has_soft_time_min: bool,
 }
 
 impl Select {
@@ -70,7 +72,8 @@ impl Select {
             least_loaded: parameters.least_loaded_nodes,
             one_task_per_core: parameters.one_task_per_core,
             block_cores: parameters.core_default_dist_block,
-            packs_serial_at_end: config.conf.has_word(&PACK_SERIAL_AT_END),
+            packs_serial_at_end: config.conf.has_word(&parameters::PACK_SERIAL_AT_END),
+            has_soft_time_min: config.conf.has_word(&parameters::SOFT_TIME_MIN),
         }
     }
 

@@ -319,7 +319,10 @@ impl Standing {
 
     fn running_of(&self, job: &Record) -> Option<Running> {
         let attempt = job.live_attempt()?;
-        let limit_s = job.time_limit_s().unwrap_or(UNLIMITED_S);
+        let mut limit_s = job.time_limit_s().unwrap_or(UNLIMITED_S);
+        if self.pool.inventory.select.has_soft_time_min && job.spec().timing.time_min_s != 0 {
+            limit_s = limit_s.min(job.spec().timing.time_min_s);
+        }
         let limit_ends_ms =
             began_ms(attempt).saturating_add(u64::from(limit_s) * 1_000).saturating_add(attempt.suspended_ms);
         let ending = is_ending(attempt) || attempt.end_ms != 0;

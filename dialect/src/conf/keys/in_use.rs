@@ -38,6 +38,7 @@ pub(super) const SCHEDULER: &[&str] = &[
     "requeue_delay",
     "requeue_on_resume_failure",
     "spec_cores_first",
+    "time_min_as_soft_limit",
     "whole_hetjob",
 ];
 

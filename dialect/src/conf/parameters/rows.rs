@@ -105,6 +105,8 @@ pub const REQUEUE_ON_RESUME_FAILURE: Word = word("SchedulerParameters", "requeue
 pub const USER_RESERVATION_DELETE: Word = word("SlurmctldParameters", "user_resv_delete", Flag, "", "Each user who may run in a reservation may delete it.");
 #[rustfmt::skip]
 pub const ASSOC_LIMIT_STOP: Word = word("SchedulerParameters", "assoc_limit_stop", Flag, "", "Nodes are kept free for a job that waits for a limit of its association or QOS.");
+#[rustfmt::skip]
+pub const SOFT_TIME_MIN: Word = word("SchedulerParameters", "time_min_as_soft_limit", Flag, "", "A job is planned with its `--time-min`, and may run for its whole `--time`.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -149,6 +151,7 @@ pub const ALL: &[Word] = &[
     word("PreemptParameters", "suspend_grace_time", COUNT, "", "Seconds between SIGTSTP and the stop of a suspended job. Without it, there is no SIGTSTP."),
     word("PreemptParameters", "youngest_first", Flag, "", "The jobs that started last are preempted first, whatever their rank."),
     ALLOW_ZERO_LICENSES,
+    SOFT_TIME_MIN,
     ASSOC_LIMIT_STOP,
     word("SchedulerParameters", "bf_continue", Flag, "", "Muster always does this."),
     BF_INTERVAL,

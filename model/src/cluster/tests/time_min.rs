@@ -39,3 +39,15 @@ fn a_deadline_cuts_a_default_limit_and_ends_a_job_that_asks_for_more() {
     assert_eq!(scene.started_by_cycle(), [open]);
     assert_eq!((scene.job(open).time_limit_s(), scene.cluster.due(scene.now_ms, 10)), (Some(300), vec![long]));
 }
+
+#[test]
+fn with_a_soft_limit_a_job_fills_a_gap_and_keeps_its_whole_time() {
+    let mut scene = Scene::up_with(&format!("{CONF}SchedulerParameters=time_min_as_soft_limit"));
+    scene.run(whole(1, 60), &[(0, 15)]);
+    scene.submit(whole(4, 10));
+    scene.submit(whole(1, 120));
+    let sluid = scene.submit(changed(whole(1, 600), |it| it.timing.time_min_s = 300));
+    assert_eq!(scene.started_by_cycle(), [sluid]);
+    assert_eq!(scene.job(sluid).time_limit_s(), Some(36_000));
+    assert!(scene.started_by_cycle().is_empty(), "the planned start has not moved");
+}

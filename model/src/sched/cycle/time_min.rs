@@ -42,7 +42,8 @@ impl Cycle<'_> {
         let mut next = too_long - 1;
         while next > fits {
             let longer = with(next);
-            let is_free = allocation.nodes.iter().all(|part| self.stays_free(part, prepared, &longer));
+            let is_free = self.inventory.select.has_soft_time_min
+                || allocation.nodes.iter().all(|part| self.stays_free(part, prepared, &longer));
             if is_free && self.is_allowed(&longer, partition, allocation) {
                 fits = next
             } else {
