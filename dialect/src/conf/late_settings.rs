@@ -148,6 +148,7 @@ const ALL: &[LateSetting] = &[
     key("assoc_limit_stop", 12, |config| config.scheduler_parameters.contains_key("assoc_limit_stop")).at_once(),
     key("time_min_as_soft_limit", 12, |config| config.scheduler_parameters.contains_key("time_min_as_soft_limit"))
         .at_once(),
+    key("bf_hetjob_prio", 12, |config| config.scheduler_parameters.contains_key("bf_hetjob_prio")).at_once(),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

@@ -4,6 +4,7 @@
 mod awaited;
 mod extras;
 mod gpu_defaults;
+mod het_priority;
 mod host_functions;
 mod node_types;
 mod nodes_and_partitions;
@@ -14,6 +15,7 @@ mod topology;
 pub use awaited::Awaited;
 pub(crate) use extras::Extras;
 pub use gpu_defaults::GpuDefaults;
+pub use het_priority::HetPriority;
 pub use node_types::NodeType;
 pub use nodes_and_partitions::{Inventory, InventoryNode, InventoryPartition, MemorySetting, Select, Unit};
 pub(crate) use power::selected_nodes;

@@ -17,6 +17,7 @@ use crate::config::{InForce, Partition};
 use crate::inventory::awaited::Awaited;
 use crate::inventory::extras::Extras;
 use crate::inventory::gpu_defaults::GpuDefaults;
+use crate::inventory::het_priority::HetPriority;
 use crate::inventory::node_types::{NodeType, NodeTypes};
 use crate::inventory::power::PowerRules;
 use crate::inventory::priority_rules::PriorityRules;
@@ -52,6 +53,8 @@ pub struct Select {
     pub block_cores: bool,
     /// `pack_serial_at_end`: jobs of one CPU get the last nodes.
     pub packs_serial_at_end: bool,
+    /// `bf_hetjob_prio`
+    pub het_priority: HetPriority,
     /// `time_min_as_soft_limit`: planned starts do not shorten the time limit of a job.
     pub has_soft_time_min: bool,
 }
@@ -73,6 +76,7 @@ impl Select {
             one_task_per_core: parameters.one_task_per_core,
             block_cores: parameters.core_default_dist_block,
             packs_serial_at_end: config.conf.has_word(&parameters::PACK_SERIAL_AT_END),
+            het_priority: HetPriority::of(&config.conf),
             has_soft_time_min: config.conf.has_word(&parameters::SOFT_TIME_MIN),
         }
     }

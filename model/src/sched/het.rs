@@ -1,12 +1,13 @@
-//! A heterogeneous job stands in the queue once, under its first component, with the lowest tier and priority of all.
+//! A heterogeneous job stands in the queue once, under its first component, with one tier and priority for all.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
 use crate::cluster::Job as Record;
+use crate::inventory::HetPriority;
 use crate::resources::JobClass;
 use crate::sched::pending_reason::PendingReason;
-use crate::sched::queue::Place;
+use crate::sched::queue::{Place, Tier};
 use crate::sched::standing::{Standing, Waiting};
 
 /// Class numbers of heterogeneous jobs have this bit, and none above it.
@@ -23,6 +24,7 @@ pub(super) struct Component {
 impl Standing {
     /// Makes the first component stand for all. Jobs are in one class if each of their components is.
     pub(super) fn with_components(&mut self, mut first: Waiting, further: &[Arc<Record>]) -> Waiting {
+        let mut values = Vec::new();
         for job in further {
             let mut number = DefaultHasher::new();
             (first.class_number, job.interned().class_number).hash(&mut number);
@@ -31,10 +33,11 @@ impl Standing {
             first.further.push(job.interned().class.clone());
             let class = self.class_priority(job.interned());
             let own = self.priorities.queued(class, job.own_priority(&self.priorities), self.now_ms);
-            if own.course == first.priority.course && own.value < first.priority.value {
-                first.priority = own;
+            if own.course == first.priority.course {
+                values.push(own.value);
             }
         }
+        first.priority.value = self.pool.inventory.select.het_priority.join(first.priority.value, &values);
         first
     }
 
@@ -45,15 +48,28 @@ impl Standing {
             further.push(Component { places: self.places_of(class)?, class: class.clone() });
         }
         if !self.queue.classes.contains_key(&number) {
-            let tier = further.iter().flat_map(|it| &it.places).map(|place| place.tier).min();
+            let tiers: Vec<Tier> = further.iter().flat_map(|it| &it.places).map(|place| place.tier).collect();
             let mut places = self.places_of(&job.class)?;
             for place in &mut places {
+                place.tier = self.joint_tier(place.tier, &tiers);
                 // It takes only what is free.
-                (place.tier, place.demand) = (place.tier.min(tier.unwrap_or(place.tier)), place.demand.of_contender(0));
+                place.demand = place.demand.of_contender(0);
             }
             self.queue.add_class(number, job.class.clone(), places, self.priorities.bonus(&job.class));
         }
         self.components.insert(sluid, further);
         Ok(())
+    }
+
+    fn joint_tier(&self, first: Tier, further: &[Tier]) -> Tier {
+        let rule = self.pool.inventory.select.het_priority;
+        if rule == HetPriority::Lowest {
+            return further.iter().copied().fold(first, Tier::min);
+        }
+        let of_partitions: Vec<i64> = further.iter().map(|tier| tier.partition.into()).collect();
+        Tier {
+            has_reservation: first.has_reservation || further.iter().any(|tier| tier.has_reservation),
+            partition: u32::try_from(rule.join(first.partition.into(), &of_partitions)).unwrap_or(u32::MAX),
+        }
     }
 }

@@ -5,6 +5,8 @@ pub(super) const SCHEDULER: &[&str] = &[
     "allow_zero_lic",
     "assoc_limit_stop",
     "bf_continue",
+    "bf_hetjob_immediate",
+    "bf_hetjob_prio",
     "bf_interval",
     "bf_job_part_count_reserve",
     "bf_licenses",

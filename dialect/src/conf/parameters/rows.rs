@@ -107,6 +107,10 @@ pub const USER_RESERVATION_DELETE: Word = word("SlurmctldParameters", "user_resv
 pub const ASSOC_LIMIT_STOP: Word = word("SchedulerParameters", "assoc_limit_stop", Flag, "", "Nodes are kept free for a job that waits for a limit of its association or QOS.");
 #[rustfmt::skip]
 pub const SOFT_TIME_MIN: Word = word("SchedulerParameters", "time_min_as_soft_limit", Flag, "", "A job is planned with its `--time-min`, and may run for its whole `--time`.");
+#[rustfmt::skip]
+pub const BF_HET_PRIORITY: Word = word("SchedulerParameters", "bf_hetjob_prio", Choice(&["min", "avg", "max"]), "min", "A heterogeneous job waits with the lowest, the mean or the highest tier and priority of its components.");
+#[rustfmt::skip]
+pub const BF_HET_IMMEDIATE: Word = word("SchedulerParameters", "bf_hetjob_immediate", Flag, "", "Sets `bf_hetjob_prio=min`. A heterogeneous job always starts as soon as it has its turn and fits.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -151,6 +155,8 @@ pub const ALL: &[Word] = &[
     word("PreemptParameters", "suspend_grace_time", COUNT, "", "Seconds between SIGTSTP and the stop of a suspended job. Without it, there is no SIGTSTP."),
     word("PreemptParameters", "youngest_first", Flag, "", "The jobs that started last are preempted first, whatever their rank."),
     ALLOW_ZERO_LICENSES,
+    BF_HET_IMMEDIATE,
+    BF_HET_PRIORITY,
     SOFT_TIME_MIN,
     ASSOC_LIMIT_STOP,
     word("SchedulerParameters", "bf_continue", Flag, "", "Muster always does this."),

@@ -123,3 +123,20 @@ fn a_waiting_one_does_not_block_plain_jobs_that_are_like_its_first_component() {
     let plain = scene.submit(whole(1, 10));
     assert_eq!(scene.started_by_cycle(), [plain]);
 }
+
+#[test]
+fn bf_hetjob_prio_chooses_among_the_priorities_of_the_components() {
+    let niced = |nodes, nice| changed(whole(nodes, 10), |it| it.policy.nice = nice);
+    for (words, other_nice, is_first) in [
+        ("min", 700, false),
+        ("avg", 700, true),
+        ("avg", 300, false),
+        ("max", 300, true),
+        ("max,bf_hetjob_immediate", 300, false),
+    ] {
+        let mut scene = Scene::up_with(&format!("{CONF}SchedulerParameters=bf_hetjob_prio={words}"));
+        let first = scene.submit_het(niced(2, 0), vec![niced(2, 1_000)]).unwrap();
+        scene.submit(niced(4, other_nice));
+        assert_eq!(scene.started_by_cycle().contains(&first), is_first, "{words} {other_nice}");
+    }
+}
