@@ -181,7 +181,7 @@ const LATER: &[(&str, &str)] = &[
 ];
 
 /// Options without effect whose value is sent all the same, so that listings can show it.
-const ONLY_SHOWN: &[&str] = &["delay-boot", "gpu-freq", "mcs-label"];
+const ONLY_SHOWN: &[&str] = &["gpu-freq", "mcs-label"];
 
 #[test]
 fn each_option_has_an_effect_or_is_refused() {

@@ -149,6 +149,7 @@ const ALL: &[LateSetting] = &[
     key("time_min_as_soft_limit", 12, |config| config.scheduler_parameters.contains_key("time_min_as_soft_limit"))
         .at_once(),
     key("bf_hetjob_prio", 12, |config| config.scheduler_parameters.contains_key("bf_hetjob_prio")).at_once(),
+    key("delay_boot", 12, |config| config.scheduler_parameters.contains_key("delay_boot")),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

@@ -8,7 +8,7 @@ use muster_dialect::time::TimeLimit;
 use muster_proto::durable::{JobField, JobSpec, UpdateJob, WarnSignal};
 
 use super::dependency;
-use super::field::{ALL, Input, ONLY_SHOWN, RequestField, option, put};
+use super::field::{ALL, Input, RequestField, option, put};
 use super::json_form::JsonForm;
 use super::option_error::OptionError;
 use super::time_limit::LimitChange;
@@ -22,14 +22,9 @@ pub(super) const FIELDS: &[RequestField] = &[
         .json("deadline", JsonForm::Time)
         .parsed(deadline)
         .update(&["Dea[dline]"], JobField::Deadline),
-    option(
-        ALL,
-        Opt::long("delay-boot", Required)
-            .about("minutes", "how long to wait for nodes that need no reboot")
-            .met(ONLY_SHOWN),
-    )
-    .variables(&["SBATCH_DELAY_BOOT", "SALLOC_DELAY_BOOT", "SLURM_DELAY_BOOT"])
-    .parsed(|job, input| limit_s(input).map(|seconds| job.timing.delay_boot_s = seconds)),
+    option(ALL, Opt::long("delay-boot", Required).about("minutes", "how long to wait for nodes that need no reboot"))
+        .variables(&["SBATCH_DELAY_BOOT", "SALLOC_DELAY_BOOT", "SLURM_DELAY_BOOT"])
+        .parsed(|job, input| limit_s(input).map(|seconds| job.timing.delay_boot_s = seconds)),
     option(
         ALL,
         Opt::short('d', "dependency", Required).about("type:jobid[:jobid...]", "wait for what happens to other jobs"),

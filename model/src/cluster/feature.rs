@@ -165,6 +165,7 @@ features! {
     TasksBeyondPerNode = 12, "A step starts if its tasks fit only with more on a node than `--ntasks-per-node`.";
     InterruptCancels = 12, "The job of an `srun` that Ctrl-C ends is CANCELLED.";
     FilesOfSrun = 12, "A step has the names of the files that `srun` opens itself.";
+    DelayBoot = 12, "`delay_boot` acts.";
 }
 
 impl Feature {

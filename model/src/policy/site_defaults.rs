@@ -1,12 +1,13 @@
 //! What slurm.conf adds to a request or takes from it: `DefCpuPerGPU`, `DefMemPerGPU`,
 //! `AllowSpecResourcesUsage` and `max_switch_wait`. Source: slurm.conf(5).
 
-use muster_dialect::conf::{Config, Topologies, TopologyKind};
+use muster_dialect::conf::{Config, Topologies, TopologyKind, parameters};
 use muster_dialect::tres::GresRequest;
-use muster_proto::durable::{GresBinding, Request};
+use muster_proto::durable::{GresBinding, Request, Timing};
 
 use crate::config::Partition;
 use crate::inventory::GpuDefaults;
+use crate::resources::UNLIMITED;
 
 /// Slurm's default of `max_switch_wait`, seconds.
 const SWITCH_WAIT_S: u64 = 300;
@@ -43,6 +44,16 @@ pub fn bind_to_gpus(request: &mut Request) {
     if request.options().gres_binding() == GresBinding::Preferred && has_gpus(request) {
         request.options_mut().set_gres_binding(GresBinding::Enforced);
     }
+}
+
+/// Gives a job without `--delay-boot` the site's `delay_boot`.
+pub fn delay_boot(timing: &mut Timing, config: &Config) {
+    timing.delay_boot_s = match timing.delay_boot_s {
+        0 => config.word_number::<u32>(&parameters::DELAY_BOOT).unwrap_or(0) * 60,
+        // Commands send `--delay-boot=0` like a time limit of 0.
+        UNLIMITED => 0,
+        own_s => own_s,
+    };
 }
 
 fn has_gpus(request: &Request) -> bool {

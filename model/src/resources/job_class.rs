@@ -26,6 +26,8 @@ pub struct JobClass {
     pub user_name: String,
     /// Names of the user's groups, for `AllowGroups`.
     pub groups: Vec<String>,
+    /// `--delay-boot` has not passed, so no node changes its features. Only copies in the scheduler have it.
+    pub delays_boot: bool,
 }
 
 impl JobClass {
@@ -49,6 +51,7 @@ impl JobClass {
             qos: spec.policy.qos.clone(),
             user: spec.identity.uid,
             user_name: spec.identity.user_name.clone(),
+            delays_boot: false,
         }
     }
 

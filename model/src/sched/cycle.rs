@@ -295,8 +295,9 @@ impl Cycle<'_> {
         while self.has_room() && self.may_start(turn.sluid, job) {
             let Err(reason) = self.start(turn, job, &prepared, partition) else { continue };
             let is_at_limit = self.known.at_limit.contains(&(turn.class, turn.place.number));
-            let keeps_nothing =
-                self.accounts.keep_nothing(&turn, self.limits.reserve_priority) || self.is_beyond_share(turn);
+            let keeps_nothing = self.accounts.keep_nothing(&turn, self.limits.reserve_priority)
+                || self.is_beyond_share(turn)
+                || (prepared.class.delays_boot && !prepared.request.constraint.sets.is_empty());
             self.known.unplanned.extend(keeps_nothing.then_some((turn.class, turn.place.number)));
             if is_at_limit || self.known.contest.claimants.contains(&turn.sluid) || keeps_nothing {
                 self.reasons.note(turn.sluid, reason);

@@ -13,9 +13,10 @@ impl Pool {
     /// `plain` is the result of the search that ignores which features are active.
     pub(super) fn find_with_features(&self, prepared: &Prepared, open: &[u32], plain: Found) -> Found {
         let request = &prepared.request;
+        let may_change = request.may_change_features && !prepared.class.delays_boot;
         let best = |sets: &[Vec<String>]| {
             let first = |changes| sets.iter().find_map(|set| self.find_with_set(prepared, open, set, changes));
-            first(false).or_else(|| request.may_change_features.then(|| first(true))?)
+            first(false).or_else(|| may_change.then(|| first(true))?)
         };
         match best(&request.preferred_sets).or_else(|| best(&request.constraint.sets)) {
             Some(allocation) => Found::Nodes(allocation),

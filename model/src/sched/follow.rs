@@ -18,6 +18,7 @@ use crate::policy::topology::blocked_around;
 use crate::policy::{Readiness, has_user_nodes};
 use crate::resources::licenses::{FreeLicenses, Licenses, parse};
 use crate::sched::account_limits::AccountRules;
+use crate::sched::delay_boot::delays_boot;
 use crate::sched::pending_reason::Shown;
 use crate::sched::pool::{Activity, Running, seconds};
 use crate::sched::standing::{Standing, Waiting};
@@ -292,7 +293,9 @@ impl Standing {
         let nodes = parts.filter(|part| !node_is_over(part)).filter_map(|part| inventory.position_of(part.node));
         self.put_running(sluid, running, nodes);
         self.put_restart(sluid, job.map(Arc::as_ref), record.as_ref().is_some_and(|record| record.may_seek_restart));
-        match record.as_ref().is_some_and(|record| record.is_polled) {
+        let further = record.iter().flat_map(|record| &record.further);
+        let is_delayed = job.into_iter().chain(further).any(|job| delays_boot(job, &inventory, self.now_ms));
+        match is_delayed || record.as_ref().is_some_and(|record| record.is_polled) {
             true => self.polled.insert(sluid),
             false => self.polled.remove(&sluid),
         };
@@ -301,10 +304,13 @@ impl Standing {
             Some(claim) => self.claims.insert(sluid, claim.clone()),
             None => self.claims.remove(&sluid),
         };
-        let waits = waits.map(|record| {
+        let mut waits = waits.map(|record| {
             let class = self.class_priority(record.job.interned());
             self.with_components(waiting(&self.priorities, class, self.now_ms, &record), &record.further)
         });
+        if is_delayed && let Some(waiting) = &mut waits {
+            waiting.delay_boot();
+        }
         self.put_waiting(sluid, waits);
     }
 

@@ -37,6 +37,7 @@ mod class_plan;
 mod contender;
 mod contest;
 mod cycle;
+mod delay_boot;
 mod demand;
 mod feature_change;
 mod follow;

@@ -20,6 +20,7 @@ pub(super) const SCHEDULER: &[&str] = &[
     "bf_shortest_first",
     "bf_window",
     "default_queue_depth",
+    "delay_boot",
     "disable_hetjob_steps",
     "disable_job_shrink",
     "enable_hetjob_steps",

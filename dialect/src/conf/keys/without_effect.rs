@@ -59,7 +59,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("NodeFeaturesPlugins=*", Differs("only `helpers.conf` changes features")),
     ("PowerAction Location Program", Differs("only `SuspendProgram`, `ResumeProgram` and `RebootProgram` run")),
     ("PrioritySiteFactorPlugin", Differs("site factors come only from `scontrol update`")),
-    ("SchedulerParameters=delay_boot", Differs("a job does not wait for nodes that need no reboot")),
     ("SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ,ONE_TASK_PER_SHARING_GRES", Differs("a job has parts of one GPU on a node, which all its tasks share")),
     ("SlurmctldParameters=allow_user_triggers", Differs("SlurmUser may set triggers, and no other user")),
     ("SlurmctldParameters=max_powered_nodes", Differs("any number of nodes may be powered up")),

@@ -111,6 +111,8 @@ pub const SOFT_TIME_MIN: Word = word("SchedulerParameters", "time_min_as_soft_li
 pub const BF_HET_PRIORITY: Word = word("SchedulerParameters", "bf_hetjob_prio", Choice(&["min", "avg", "max"]), "min", "A heterogeneous job waits with the lowest, the mean or the highest tier and priority of its components.");
 #[rustfmt::skip]
 pub const BF_HET_IMMEDIATE: Word = word("SchedulerParameters", "bf_hetjob_immediate", Flag, "", "Sets `bf_hetjob_prio=min`. A heterogeneous job always starts as soon as it has its turn and fits.");
+#[rustfmt::skip]
+pub const DELAY_BOOT: Word = word("SchedulerParameters", "delay_boot", Number(0, 525_600), "0", "The default of `--delay-boot`, in minutes.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -155,6 +157,7 @@ pub const ALL: &[Word] = &[
     word("PreemptParameters", "suspend_grace_time", COUNT, "", "Seconds between SIGTSTP and the stop of a suspended job. Without it, there is no SIGTSTP."),
     word("PreemptParameters", "youngest_first", Flag, "", "The jobs that started last are preempted first, whatever their rank."),
     ALLOW_ZERO_LICENSES,
+    DELAY_BOOT,
     BF_HET_IMMEDIATE,
     BF_HET_PRIORITY,
     SOFT_TIME_MIN,

@@ -208,7 +208,7 @@ mod tests {
     #[test]
     fn each_key_gets_the_effect_that_the_tables_give_it() {
         let conf = "ClusterName=c\nSlurmctldHost=a\nMCSPlugin=mcs/user\nMailDomian=x\nCacheGroups=0\n\
-                    schedulerparameters=bf_window=9,defer,delay_boot=9\nSwitchType=switch/hpe_slingshot\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g\n";
+                    schedulerparameters=bf_window=9,defer\nSwitchType=switch/hpe_slingshot\nNodeName=n1\nPartitionName=p Nodes=n1 AllowGroups=g\n";
         let files =
             [("/e/slurm.conf".to_owned(), conf.to_owned()), ("/e/cgroup.conf".into(), "ConstrainCores=yes".into())];
         let verdicts = of_keys(&parse(&Stored(&files), "/e/slurm.conf"));
@@ -222,7 +222,7 @@ mod tests {
         };
         assert_eq!(of(Effect::Error), ["line"]);
         assert_eq!(of(Effect::NotEnforced), ["MCSPlugin"]);
-        assert_eq!(of(Effect::Differs), ["SchedulerParameters=delay_boot=9", "SwitchType=hpe_slingshot"]);
+        assert_eq!(of(Effect::Differs), ["SwitchType=hpe_slingshot"]);
         assert_eq!(of(Effect::Ignored), ["ConstrainCores=yes", "CacheGroups", "SchedulerParameters=defer"]);
         assert_eq!(of(Effect::Enforced), ["AllowGroups"]);
         let kept =

@@ -141,3 +141,16 @@ fn a_file_with_an_include_counts_from_its_level_on() {
     report(&mut scene, "a");
     assert_eq!(n1(&scene).features(), "a,b,fast");
 }
+
+#[test]
+fn a_node_changes_its_features_only_after_delay_boot() {
+    let mut scene = site("SchedulerParameters=delay_boot=2");
+    let sluid = submit(&mut scene, "b");
+    let mut standing = Standing::of(&scene.cluster);
+    for (seconds, starts) in [(0, false), (110, false), (121, true)] {
+        standing.catch_up(&scene.cluster, scene.now_ms + seconds * 1_000);
+        assert_eq!(standing.plan(&Limits::default()).placements.iter().any(|it| it.sluid == sluid), starts);
+    }
+    let active = submit(&mut scene, "a");
+    assert_eq!(plan(&scene).placements[0].sluid, active);
+}

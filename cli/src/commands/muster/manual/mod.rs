@@ -105,7 +105,7 @@ mod tests {
             }
         }
         let sbatch = command("sbatch");
-        for name in ["mem-update", "profile", "delay-boot", "mcs-label"] {
+        for name in ["mem-update", "profile", "mcs-label"] {
             assert!(sbatch.options().any(|opt| opt.long == name && matches!(opt.support, Support::Met(_))), "{name}");
         }
     }

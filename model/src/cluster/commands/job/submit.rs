@@ -247,6 +247,9 @@ impl Cluster {
     pub fn complete_placement(&self, spec: &mut JobSpec, partition: Option<&Arc<Partition>>) -> Result<(), Denial> {
         if let Some((config, first)) = self.config().zip(partition) {
             site_defaults::apply(&mut spec.request, &config.conf, first, &self.borrow_inventory().layout);
+            if self.has(Feature::DelayBoot) {
+                site_defaults::delay_boot(&mut spec.timing, &config.conf);
+            }
             if self.has(Feature::EnforcedBinding) && config.conf.enforces_gres_binding() {
                 site_defaults::bind_to_gpus(&mut spec.request);
             }
