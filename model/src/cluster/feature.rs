@@ -166,6 +166,7 @@ features! {
     InterruptCancels = 12, "The job of an `srun` that Ctrl-C ends is CANCELLED.";
     FilesOfSrun = 12, "A step has the names of the files that `srun` opens itself.";
     DelayBoot = 12, "`delay_boot` acts.";
+    HetJobsPreempt = 12, "A heterogeneous job can preempt others.";
 }
 
 impl Feature {

@@ -300,7 +300,8 @@ impl Standing {
             false => self.polled.remove(&sluid),
         };
         let waits = record.filter(|record| record.job.is_startable() && record.job.row.het_offset == 0);
-        match waits.as_ref().and_then(|record| record.job.row.claim.as_deref()) {
+        let mut components = waits.iter().flat_map(|record| std::iter::once(&record.job).chain(&record.further));
+        match components.find_map(|job| job.row.claim.as_deref()) {
             Some(claim) => self.claims.insert(sluid, claim.clone()),
             None => self.claims.remove(&sluid),
         };

@@ -52,7 +52,7 @@ impl Standing {
             let mut places = self.places_of(&job.class)?;
             for place in &mut places {
                 place.tier = self.joint_tier(place.tier, &tiers);
-                // It takes only what is free.
+                // It shares no cores, and preempts only when it is among the first jobs.
                 place.demand = place.demand.of_contender(0);
             }
             self.queue.add_class(number, job.class.clone(), places, self.priorities.bonus(&job.class));

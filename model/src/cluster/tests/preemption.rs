@@ -310,3 +310,24 @@ fn the_tasks_of_an_array_preempt_side_by_side_but_no_more_than_may_run() {
         assert_eq!(victims.len(), expected, "%{max_running}");
     }
 }
+
+#[test]
+fn a_heterogeneous_job_preempts_only_if_all_components_get_room() {
+    let on = |qos: &str, node: &str| changed(job(qos, 4), |it| it.request.required_nodes = node.into());
+    let mut scene = site(QosSettings::default());
+    let victims = [scene.submit(on("low", "n1")), scene.submit(on("low", "n2"))];
+    scene.submit(on("normal", "n3"));
+    schedule(&mut scene);
+    let blocked = scene.submit_het(on("high", "n1"), vec![on("high", "n3")]).unwrap();
+    assert_eq!(schedule(&mut scene), []);
+    scene.cancel(ALICE, scene.job(blocked).row.job_id);
+
+    let first = scene.submit_het(on("high", "n4"), vec![on("high", "n1"), on("high", "n2")]).unwrap();
+    assert_eq!(schedule(&mut scene), victims);
+    let rival = scene.submit(changed(on("normal", "n1"), |it| it.policy.partitions = "urgent".into()));
+    for (node, victim) in (0..).zip(victims) {
+        scene.released(victim, node);
+        assert_eq!(schedule(&mut scene), []);
+    }
+    assert_eq!([first, first + 2, rival].map(|it| scene.long_state(it)), ["RUNNING", "RUNNING", "PENDING"]);
+}

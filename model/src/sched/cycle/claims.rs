@@ -15,14 +15,22 @@ use crate::sched::start_now::Found;
 
 impl Cycle<'_> {
     pub(super) fn serve_claims(&mut self, queue: &Queue) {
-        let claims = self.contention.claims.iter();
+        let (of_het_jobs, claims): (Vec<_>, Vec<_>) =
+            self.contention.claims.iter().partition(|(sluid, _)| self.components.contains_key(*sluid));
         let mut left: Vec<(Turn, &Claim)> = claims
+            .into_iter()
             .filter_map(|(sluid, claim)| Some((self.turn_of(queue, *sluid, claim.allocation.as_ref()?)?, claim)))
             .collect();
         left.retain(|(turn, claim)| self.start_claimed(*turn, claim).is_none());
         left.retain(|(turn, claim)| self.keep_claimed(*turn, claim).is_none());
         // What was freed is not enough any more, or further jobs have to be suspended.
         left.into_iter().for_each(|(turn, _)| drop(self.look_at(turn)));
+        for (sluid, _) in of_het_jobs {
+            let Some(job) = self.jobs.get(sluid) else { continue };
+            for turn in queue.turns(job.class, job.rank) {
+                self.look_at(turn);
+            }
+        }
     }
 
     /// The job in the partition and reservation of this allocation. `None`: it may not start there any more.

@@ -21,7 +21,7 @@ use crate::sched::contender::{Contender, ContenderKey, LOOKS_PER_WORK, precedenc
 use crate::sched::contest::Contest;
 use crate::sched::demand::Demand;
 use crate::sched::pending_reason::PendingReason;
-use crate::sched::pool::{Pool, Running};
+use crate::sched::pool::{Fate, Pool, Running};
 use crate::sched::preempt::{Room, Search};
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{ClassQueue, Order, Place, Queue, Scope, Skip, Turn};
@@ -65,7 +65,7 @@ impl<'s> Contention<'s> {
     }
 
     /// The priority of a waiting job that preemption compares.
-    fn priority(&self, turn: Turn) -> u32 {
+    pub(super) fn priority(&self, turn: Turn) -> u32 {
         let queued = || u32::try_from((turn.position.1.priority.0 / self.scale.max(1)).max(1)).unwrap_or(u32::MAX);
         let own = || self.ordinary_priorities.get(&turn.sluid).copied().unwrap_or_else(queued);
         self.claims.get(&turn.sluid).map_or_else(own, |claim| claim.priority)
@@ -89,6 +89,24 @@ impl<'s> Contention<'s> {
         };
         let mut room = found.ok()?;
         room.victims.retain(|victim| victim.sluid != sluid);
+        Some(room)
+    }
+
+    /// Room for a component of a heterogeneous job. It gets none on nodes where it would suspend a job.
+    pub(super) fn room_for_component(
+        &mut self,
+        pool: &mut Pool,
+        job: &Contender<'_>,
+        contest: &mut Contest,
+    ) -> Option<Room<'s>> {
+        let room = self.preempt(pool, job, None, contest).ok()?;
+        let nodes: BitSet = pool.inventory.positions_in(&room.allocation).collect();
+        let is_there = |other: &Running| other.positions.iter().any(|position| nodes.contains(*position));
+        let candidates = self.candidates.get(&job.key())?;
+        let suspends = candidates.in_order.iter().any(|(other, fate)| *fate == Fate::Waits && is_there(other));
+        if suspends || candidates.suspended.iter().any(|other| is_there(other)) {
+            return None;
+        }
         Some(room)
     }
 
@@ -159,7 +177,7 @@ impl<'s> Cycle<'s> {
         turns
     }
 
-    fn may_search(&self) -> bool {
+    pub(super) fn may_search(&self) -> bool {
         self.has_room() && self.contention.work < TRIED_NODES_MAX && self.preempts.len() < PREEMPTS_MAX
     }
 

@@ -3,6 +3,8 @@
 //! Components choose their nodes one after the other, each without the nodes of those before it. If one finds none, it
 //! chooses first in the next try.
 
+mod preempt;
+
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -78,10 +80,11 @@ impl Cycle<'_> {
     ) -> Result<(), PendingReason> {
         let (scopes, key) = (self.scopes.clone(), (turn.class, turn.place.number));
         let choices = self.choices(&scopes, components).inspect_err(|_| _ = self.known.at_limit.insert(key))?;
-        let is_new = !self.known.full.contains(&key);
+        let is_new = !self.known.full.contains(&key) && !self.known.contest.claimants.contains(&turn.sluid);
         let inventory = self.pool.inventory.clone();
         let found = is_new.then(|| assign(&choices, &inventory, |choices, before| self.find_beside(choices, before)));
-        let Some(mut found) = found.flatten() else {
+        let free = found.flatten().map(|found| (found, Vec::new()));
+        let Some((mut found, victims)) = free.or_else(|| self.find_rooms(turn, &choices)) else {
             self.known.full.insert(key);
             *self.known.misfits.entry(turn.queue.class.user).or_default() +=
                 u32::from(is_new) * (choices.len() as u32 - 1);
@@ -98,6 +101,10 @@ impl Cycle<'_> {
         self.check_limits(&mut found).inspect_err(|_| _ = self.known.at_limit.insert(key))?;
         let draw = watts::sum(found.iter().flat_map(|(it, allocation)| self.pool.draw(&it.prepared, allocation)));
         self.pool.check_watts(turn.sluid, longest(&found), &draw).inspect_err(|_| _ = self.known.full.insert(key))?;
+        if victims.iter().any(|of_component| !of_component.is_empty()) {
+            self.preempt_together(turn, found, victims)?;
+            return Err(PendingReason::of(Reason::Resources));
+        }
         (turn.sluid..).zip(found).try_for_each(|(sluid, (choice, allocation))| {
             self.add_placement(Turn { sluid, ..turn }, job, &choice.prepared, choice.partition, allocation)
         })
