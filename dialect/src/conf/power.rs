@@ -99,10 +99,6 @@ pub(super) fn read(globals: &Globals, findings: &mut Findings) -> PowerConf {
     for word in globals.list("SuspendExcStates") {
         exclude_state(&mut conf, &word, globals.fields.place("SuspendExcStates"), findings);
     }
-    if globals.words("SlurmctldParameters").contains_key("max_powered_nodes") {
-        let message = "max_powered_nodes is accepted, but this version does not enforce it";
-        findings.warn(globals.fields.place("SlurmctldParameters"), message);
-    }
     conf
 }
 

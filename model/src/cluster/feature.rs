@@ -167,6 +167,7 @@ features! {
     FilesOfSrun = 12, "A step has the names of the files that `srun` opens itself.";
     DelayBoot = 12, "`delay_boot` acts.";
     HetJobsPreempt = 12, "A heterogeneous job can preempt others.";
+    MaxPoweredNodes = 12, "`scontrol power up` is refused above `max_powered_nodes`.";
 }
 
 impl Feature {

@@ -53,6 +53,8 @@ pub struct Select {
     pub block_cores: bool,
     /// `pack_serial_at_end`: jobs of one CPU get the last nodes.
     pub packs_serial_at_end: bool,
+    /// `max_powered_nodes`
+    pub powered_nodes_max: Option<usize>,
     /// `bf_hetjob_prio`
     pub het_priority: HetPriority,
     /// `time_min_as_soft_limit`: planned starts do not shorten the time limit of a job.
@@ -76,6 +78,7 @@ impl Select {
             one_task_per_core: parameters.one_task_per_core,
             block_cores: parameters.core_default_dist_block,
             packs_serial_at_end: config.conf.has_word(&parameters::PACK_SERIAL_AT_END),
+            powered_nodes_max: config.conf.word_number(&parameters::MAX_POWERED_NODES),
             het_priority: HetPriority::of(&config.conf),
             has_soft_time_min: config.conf.has_word(&parameters::SOFT_TIME_MIN),
         }

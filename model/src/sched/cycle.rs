@@ -375,6 +375,11 @@ impl Cycle<'_> {
             .find(turn, wanted, partition)
             .map(|found| self.find_longest(turn, wanted, partition).unwrap_or(found))
         {
+            Some(allocation) if self.pool.check_powered([&allocation]).is_err() => {
+                let open = &self.known.nodes_of(self.pool, &prepared.scope, partition).open;
+                let awake = self.pool.find_powered(wanted, &turn.place.demand, open);
+                self.place(turn, job, prepared, partition, awake.unwrap_or(allocation))
+            }
             Some(allocation) => self.place(turn, job, prepared, partition, allocation),
             None => self.contend(turn, job, prepared, partition, PendingReason::of(Reason::Resources)),
         }
@@ -435,7 +440,7 @@ impl Cycle<'_> {
         let longer = self.lengthened(prepared, partition, &allocation);
         let prepared = longer.as_ref().unwrap_or(prepared);
         let (class, sluid) = (&prepared.class, turn.sluid);
-        if let Err(denial) = self.accounts.start(class, &allocation, partition, &self.inventory, self.now_ms) {
+        if let Err(denial) = self.count_start(prepared, partition, &allocation) {
             self.known.at_limit.insert((turn.class, turn.place.number));
             return Err(denial.into());
         }
@@ -472,6 +477,17 @@ impl Cycle<'_> {
             time_limit_s: class.time_max_s,
         });
         Ok(())
+    }
+
+    /// Counts a start for the limits of accounts, or returns the limit that forbids it.
+    fn count_start(
+        &mut self,
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+        allocation: &Allocation,
+    ) -> Result<(), Denial> {
+        self.pool.check_powered([allocation])?;
+        self.accounts.start(&prepared.class, allocation, partition, &self.inventory, self.now_ms)
     }
 
     /// The job has to wait. Plans its start, so that later jobs do not delay it.

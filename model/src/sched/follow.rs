@@ -268,6 +268,9 @@ impl Standing {
             let allocations = node.allocations.iter().map(|(sluid, allocation)| (*sluid, allocation));
             let known_rank = std::mem::replace(&mut self.pool.nodes[position as usize].sleep_rank, node.sleep_rank());
             self.opened |= known_rank != node.sleep_rank();
+            if self.pool.inventory.select.powered_nodes_max.is_some() {
+                self.opened |= self.pool.put_powered(position, node.is_powered());
+            }
             self.opened |= self.pool.heat.put(&self.pool.inventory, position, node.row.inlet_celsius);
             self.put_node(position, node.is_usable(), node.free_for_jobs().into_owned(), allocations);
         }

@@ -2,6 +2,7 @@
 
 mod leaves;
 mod power;
+mod powered;
 mod trial;
 
 use std::borrow::Cow;
@@ -264,6 +265,8 @@ pub(super) struct Pool {
     pub(super) licenses: LicensePool,
     pub(super) watts: WattPool,
     pub(super) heat: Heat,
+    /// With `max_powered_nodes`: positions of the nodes that count for it.
+    pub(super) powered: BTreeSet<u32>,
     pub(super) now: Time,
     pub(super) due: BTreeSet<(Time, u32)>,
     /// Positions with planned starts.
@@ -427,6 +430,9 @@ impl Pool {
         let until = job.end();
         for allocation in allocations {
             let Some(position) = self.inventory.position_of(allocation.node) else { continue };
+            if self.inventory.select.powered_nodes_max.is_some() {
+                self.powered.insert(position);
+            }
             let part = Part::new(job.clone(), allocation.clone(), &self.counted);
             let node = &mut self.nodes[position as usize];
             let (taken, idle) = (part.taken, node.free.cores.len());

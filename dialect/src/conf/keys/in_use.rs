@@ -70,6 +70,7 @@ pub(super) const SLURMCTLD: &[&str] = &[
     "enable_configless",
     "enable_expedited_requeue",
     "idle_on_node_suspend",
+    "max_powered_nodes",
     "muster_admin_hosts",
     "muster_diskless_nodes",
     "muster_election_ms",

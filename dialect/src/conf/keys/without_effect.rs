@@ -61,7 +61,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("PrioritySiteFactorPlugin", Differs("site factors come only from `scontrol update`")),
     ("SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ,ONE_TASK_PER_SHARING_GRES", Differs("a job has parts of one GPU on a node, which all its tasks share")),
     ("SlurmctldParameters=allow_user_triggers", Differs("SlurmUser may set triggers, and no other user")),
-    ("SlurmctldParameters=max_powered_nodes", Differs("any number of nodes may be powered up")),
     ("SwitchType=cray_aries,hpe_slingshot", Differs("steps get no network id, so MPI between nodes fails where the fabric needs one")),
 ];
 

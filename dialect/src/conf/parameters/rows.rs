@@ -113,6 +113,8 @@ pub const BF_HET_PRIORITY: Word = word("SchedulerParameters", "bf_hetjob_prio", 
 pub const BF_HET_IMMEDIATE: Word = word("SchedulerParameters", "bf_hetjob_immediate", Flag, "", "Sets `bf_hetjob_prio=min`. A heterogeneous job always starts as soon as it has its turn and fits.");
 #[rustfmt::skip]
 pub const DELAY_BOOT: Word = word("SchedulerParameters", "delay_boot", Number(0, 525_600), "0", "The default of `--delay-boot`, in minutes.");
+#[rustfmt::skip]
+pub const MAX_POWERED_NODES: Word = word("SlurmctldParameters", "max_powered_nodes", COUNT, "", "Power saving resumes no node while so many are powered up.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -234,6 +236,7 @@ pub const ALL: &[Word] = &[
     RL_REFILL_RATE,
     RL_TABLE_SIZE,
     USER_RESERVATION_DELETE,
+    MAX_POWERED_NODES,
     word("SlurmdParameters", "allow_ecores", Flag, "", "Efficiency cores always count, also without this option."),
     word("SlurmdParameters", "config_overrides", Flag, "", "Less hardware than configured does not drain a node."),
     word("SlurmdParameters", "contain_spank", Flag, "", "`user_init`, `task_post_fork` and `task_exit` of SPANK plugins see the job's private directories."),

@@ -153,6 +153,14 @@ impl Node {
         self.power().state() == State::On
     }
 
+    /// Whether it counts for `max_powered_nodes`: it is not off yet, or is about to be resumed.
+    pub(crate) fn is_powered(&self) -> bool {
+        if self.power().state() == State::PoweredDown {
+            return !self.allocations.is_empty() || self.power().request() == Request::Up;
+        }
+        !self.row.removed && self.row.base() != NodeBase::Future
+    }
+
     /// `State=CLOUD`: each start may be another machine.
     pub fn is_cloud(&self) -> bool {
         self.line.state == Some(ConfiguredState::Cloud)

@@ -315,3 +315,15 @@ fn a_job_with_no_requeue_outlasts_a_node_that_does_not_come_only_if_the_site_say
         assert_eq!(scene.long_state(sluid), state);
     }
 }
+
+#[test]
+fn neither_jobs_nor_operators_exceed_max_powered_nodes() {
+    let mut scene = asleep("SlurmctldParameters=max_powered_nodes=2");
+    scene.raise_level();
+    assert!(!matches!(set(&mut scene, "n[1-3]", "POWER_UP"), Outcome::Done(_)));
+    assert!(matches!(set(&mut scene, "n4", "POWER_UP"), Outcome::Done(_)));
+    let jobs = [3, 1, 1, 1].map(|nodes| scene.submit(super::het::whole(nodes, 10)));
+    assert_eq!(scene.started_by_cycle(), jobs[1..3]);
+    assert_eq!(scene.job(jobs[0]).reason(), muster_dialect::state::Reason::MaxPoweredUpNodes);
+    assert_eq!(calls_after(&mut scene, 1), ["/r n[1,4]"]);
+}

@@ -80,7 +80,7 @@ impl Cycle<'_> {
         partition: &InventoryPartition,
         allocation: &Allocation,
     ) -> Result<(), Denial> {
-        self.accounts.start(&prepared.class, allocation, partition, &self.inventory, self.now_ms)?;
+        self.count_start(prepared, partition, allocation)?;
         self.withhold(turn.sluid, prepared, allocation);
         if let Some(throttle) = self.jobs.get(&turn.sluid).and_then(|job| job.throttle) {
             *self.throttled.entry(throttle.array_job_id).or_default() += 1;

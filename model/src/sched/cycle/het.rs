@@ -169,6 +169,7 @@ impl Cycle<'_> {
 
     /// Whether the limits of accounts allow all components. Chooses the time limits of those with `--time-min`.
     fn check_limits(&mut self, found: &mut [(Choice, Allocation)]) -> Result<(), Denial> {
+        self.pool.check_powered(found.iter().map(|(_, allocation)| allocation))?;
         let mut counted = 0;
         let checked = found.iter_mut().try_for_each(|(Choice { prepared, partition, .. }, allocation)| {
             if let Some(longer) = self.lengthened(prepared, partition, allocation) {

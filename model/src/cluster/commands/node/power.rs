@@ -9,7 +9,7 @@
 //! A node without a job is suspended, and gets no order until it has registered again. So no attempt has a process on a
 //! sleeping node, and its resources there can be released without a report or a proof (P3).
 
-use muster_dialect::conf::{PowerConf, PowerTimes};
+use muster_dialect::conf::{PowerConf, PowerTimes, parameters};
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::power::{Request, State};
 use muster_proto::durable::{
@@ -148,6 +148,16 @@ impl Cluster {
 
     fn has_parameter(&self, word: &str) -> bool {
         self.config().is_some_and(|config| config.conf.slurmctld_parameters.contains_key(word))
+    }
+
+    /// Refuses to resume any of these nodes if all of them would exceed `max_powered_nodes`.
+    pub(super) fn check_power_up(&self, indexes: &[u32]) -> Result<(), Refusal> {
+        let most = self.config().and_then(|config| config.conf.word_number::<usize>(&parameters::MAX_POWERED_NODES));
+        let Some(most) = most else { return Ok(()) };
+        let powered = self.nodes.iter().filter(|node| node.is_powered()).count();
+        let sleeping =
+            indexes.iter().filter_map(|index| self.nodes.get(*index)).filter(|node| !node.is_powered()).count();
+        if sleeping > most.saturating_sub(powered) { Err(errno::ESLURM_MAX_POWERED_NODES.into()) } else { Ok(()) }
     }
 
     /// `scontrol update State=POWER_…`. The next `AdvancePower` acts on it.

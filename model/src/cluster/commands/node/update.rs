@@ -49,6 +49,9 @@ impl Cluster {
             let text = "You can only specify a resume time when DOWNING or DRAINING a node. Request denied";
             return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, text));
         }
+        if wish == Some(NodeUpdate::PowerUp) && self.has(Feature::MaxPoweredNodes) {
+            self.check_power_up(&indexes)?;
+        }
         let addresses = one_for_each("NodeAddr", command.address.as_deref(), indexes.len())?;
         let host_names = one_for_each("NodeHostname", command.host_name.as_deref(), indexes.len())?;
         let ids = instances("InstanceId", command.instance_id.as_deref(), indexes.len())?;
