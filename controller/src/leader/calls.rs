@@ -100,11 +100,15 @@ async fn call_when_startable(term: &Term, row: &CallRow) -> Result<(), ProgramEr
 }
 
 fn program_kind(config: &InForce, row: &CallRow) -> ProgramKind {
+    let power = &config.conf.power;
+    let runs = |program: Option<&str>| program.map(|it| power.path_of(it)) == row.command.first().map(String::as_str);
     match row.kind() {
         Kind::Prolog => ProgramKind::Prolog,
         Kind::Epilog => ProgramKind::Epilog,
-        Kind::Suspend if row.command.first() == config.conf.power.suspend_program.as_ref() => ProgramKind::Suspend,
-        Kind::Suspend => ProgramKind::ResumeFail,
+        Kind::Suspend if runs(power.resume_fail_program.as_deref()) && !runs(power.suspend_program.as_deref()) => {
+            ProgramKind::ResumeFail
+        }
+        Kind::Suspend => ProgramKind::Suspend,
         Kind::Resume => ProgramKind::Resume,
         Kind::Command if row.command.first().map(String::as_str) == reboot_program(&config.conf) => ProgramKind::Reboot,
         Kind::Command => ProgramKind::Trigger,

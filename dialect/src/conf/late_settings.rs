@@ -151,6 +151,7 @@ const ALL: &[LateSetting] = &[
     key("bf_hetjob_prio", 12, |config| config.scheduler_parameters.contains_key("bf_hetjob_prio")).at_once(),
     key("delay_boot", 12, |config| config.scheduler_parameters.contains_key("delay_boot")),
     key("max_powered_nodes", 12, |config| config.slurmctld_parameters.contains_key("max_powered_nodes")).at_once(),
+    key("PowerAction", 12, |config| !config.power.actions.is_empty()),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

@@ -57,6 +57,7 @@ mod oci;
 pub mod parameters;
 mod partitions;
 mod power;
+mod power_actions;
 mod proof;
 mod proposal;
 mod relocate;
@@ -247,6 +248,9 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     let places = check::Places::of(&globals, partitions.places.clone(), top);
     let parts = assemble::Parts { globals, nodes, node_sets, partitions, gres, cgroup, topology, fence };
     let mut config = parts.assemble(findings);
+    for pairs in &lines.power_actions {
+        power_actions::read(pairs, &mut config, findings);
+    }
     config.oci = oci::read(&sister("oci.conf", findings), findings);
     if scope == Scope::Everything {
         let used = extensions::ALL.iter().filter(|it| config.uses(it));
@@ -311,9 +315,6 @@ impl Lines {
         for pairs in &self.frontends {
             let at = pairs.first().map(|pair| pair.key_at).unwrap_or_default();
             findings.warn(at, "FrontendName is obsolete: the line is ignored, every node runs a daemon of its own");
-        }
-        for pairs in &self.power_actions {
-            fields::Fields::read("PowerAction", pairs, keys::POWER_ACTION, findings);
         }
     }
 }

@@ -2,6 +2,8 @@
 //!
 //! By slurm.conf(5), a node takes each time from its own line, else the highest of its partitions, else the global one.
 
+use std::collections::BTreeMap;
+
 use super::config::Config;
 use super::diagnostics::{Findings, Place};
 use super::fields::Fields;
@@ -31,6 +33,8 @@ pub struct PowerConf {
     pub excluded_flags: NodeFlags,
     /// `SuspendExcStates` has `DOWN`.
     pub excludes_down: bool,
+    /// The words of `Program` of each `PowerAction` that controllers run, by its name in lower case.
+    pub(super) actions: BTreeMap<String, Vec<String>>,
     times: PowerTimes,
 }
 

@@ -168,6 +168,7 @@ features! {
     DelayBoot = 12, "`delay_boot` acts.";
     HetJobsPreempt = 12, "A heterogeneous job can preempt others.";
     MaxPoweredNodes = 12, "`scontrol power up` is refused above `max_powered_nodes`.";
+    PowerActions = 12, "`PowerAction` acts.";
 }
 
 impl Feature {

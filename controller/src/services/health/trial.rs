@@ -123,9 +123,13 @@ fn configured(config: &Config) -> BTreeSet<(ProgramKind, String)> {
     config.scripts.epilog_slurmctld.iter().for_each(|path| add(ProgramKind::Epilog, path));
     config.fence.devices.iter().for_each(|device| add(ProgramKind::FenceAgent, &device.agent));
     if config.power.is_on() {
-        config.power.suspend_program.iter().for_each(|path| add(ProgramKind::Suspend, path));
-        config.power.resume_program.iter().for_each(|path| add(ProgramKind::Resume, path));
-        config.power.resume_fail_program.iter().for_each(|path| add(ProgramKind::ResumeFail, path));
+        config.power.suspend_program.iter().for_each(|path| add(ProgramKind::Suspend, config.power.path_of(path)));
+        config.power.resume_program.iter().for_each(|path| add(ProgramKind::Resume, config.power.path_of(path)));
+        config
+            .power
+            .resume_fail_program
+            .iter()
+            .for_each(|path| add(ProgramKind::ResumeFail, config.power.path_of(path)));
     }
     if let Some(path) = reboot_program(config) {
         add(ProgramKind::Reboot, path);

@@ -67,7 +67,7 @@ pub(in crate::conf) const NODE_SET: &[Key] =
     &[acted("NodeSet", Text, ""), acted("Feature", Text, ""), acted("Nodes", Text, "")];
 
 pub(in crate::conf) const POWER_ACTION: &[Key] =
-    &[inert("PowerAction", Text, ""), inert("Location", Text, ""), inert("Program", Text, "")];
+    &[acted("PowerAction", Text, ""), acted("Location", Text, ""), acted("Program", Text, "")];
 
 pub(in crate::conf) const PARTITION: &[Key] = &[
     acted("PartitionName", Text, ""),

@@ -57,7 +57,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("LicenseParameters", Differs("licenses are counted in the default way")),
     ("MCSPlugin", Differs("jobs with different labels share nodes")),
     ("NodeFeaturesPlugins=*", Differs("only `helpers.conf` changes features")),
-    ("PowerAction Location Program", Differs("only `SuspendProgram`, `ResumeProgram` and `RebootProgram` run")),
     ("PrioritySiteFactorPlugin", Differs("site factors come only from `scontrol update`")),
     ("SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ,ONE_TASK_PER_SHARING_GRES", Differs("a job has parts of one GPU on a node, which all its tasks share")),
     ("SlurmctldParameters=allow_user_triggers", Differs("SlurmUser may set triggers, and no other user")),

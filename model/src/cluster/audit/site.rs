@@ -73,6 +73,7 @@ pub(super) fn update_node(command: &UpdateNode) -> Description {
         .optional("topology", command.topology.as_ref())
         .optional("address", command.address.as_ref())
         .optional("host_name", command.host_name.as_ref())
+        .optional("power_action", Some(&command.power_action).filter(|name| !name.is_empty()))
         .optional("resume_after_s", command.resume_after_s)
         .flag("comment", command.comment.is_some())
         .flag("extra", command.extra.is_some())

@@ -327,3 +327,24 @@ fn neither_jobs_nor_operators_exceed_max_powered_nodes() {
     assert_eq!(scene.job(jobs[0]).reason(), muster_dialect::state::Reason::MaxPoweredUpNodes);
     assert_eq!(calls_after(&mut scene, 1), ["/r n[1,4]"]);
 }
+
+#[test]
+fn a_power_action_runs_for_its_request_only() {
+    let mut scene =
+        site("PowerAction=hard Location=slurmctld Program=\"/h -f\"\nPowerAction=own Location=slurmd Program=/o");
+    scene.raise_level();
+    for (action, is_known) in [("none", false), ("own", false), ("HARD", true)] {
+        let update = UpdateNode {
+            names: "n1".into(),
+            state: "POWER_DOWN".into(),
+            power_action: action.into(),
+            ..UpdateNode::default()
+        };
+        assert_eq!(matches!(scene.client(0, Body::UpdateNode(update)), Outcome::Done(_)), is_known);
+    }
+    set(&mut scene, "n2", "POWER_DOWN");
+    assert_eq!(calls_after(&mut scene, 1), ["/s n2", "/h -f n1"]);
+    advance(&mut scene, 30);
+    waiting_on(&mut scene, 0);
+    assert_eq!(calls_after(&mut scene, 1), ["/r n1"]);
+}

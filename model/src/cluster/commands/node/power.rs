@@ -9,6 +9,8 @@
 //! A node without a job is suspended, and gets no order until it has registered again. So no attempt has a process on a
 //! sleeping node, and its resources there can be released without a report or a proof (P3).
 
+use std::collections::BTreeMap;
+
 use muster_dialect::conf::{PowerConf, PowerTimes, parameters};
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::power::{Request, State};
@@ -34,18 +36,40 @@ impl Cluster {
         for (sluid, index) in due.release {
             self.set_phase(sluid, index, NodePhase::Released, "the node was powered down");
         }
-        self.suspend_nodes(&due.suspend, &config.conf.power);
+        for (action, nodes) in self.by_action(&due.suspend, &[Request::Down, Request::DownAsap, Request::DownForce]) {
+            self.suspend_nodes(&nodes, action.as_deref().or(config.conf.power.suspend_program.as_deref()));
+        }
         due.spared.into_iter().for_each(|index| self.edit_node(index, end_request));
         due.off.into_iter().for_each(|index| self.power_off(index));
-        self.resume_nodes(&due.resume, &config.conf.power);
+        for (action, nodes) in self.by_action(&due.resume, &[Request::Up]) {
+            self.resume_nodes(&nodes, action.as_deref().or(config.conf.power.resume_program.as_deref()));
+        }
         self.give_up_nodes(&due.late, &config.conf.power);
         self.events.push(Event::ScheduleAgain);
         Ok(done())
     }
 
-    fn suspend_nodes(&mut self, nodes: &[u32], conf: &PowerConf) {
-        let call =
-            self.call_power(Kind::Suspend, conf.suspend_program.as_deref(), nodes, PowerTimes::suspend_timeout_s);
+    /// Groups the nodes by the `PowerAction` that came with one of these requests. `None`: the usual program runs.
+    fn by_action(&self, indexes: &[u32], requests: &[Request]) -> BTreeMap<Option<String>, Vec<u32>> {
+        let mut groups: BTreeMap<_, Vec<u32>> = BTreeMap::new();
+        for node in indexes.iter().filter_map(|index| self.nodes.get(*index)) {
+            let name = &node.row.power_action;
+            let has_action = requests.contains(&node.power().request()) && self.power_action(name).is_some();
+            groups.entry(has_action.then(|| name.clone())).or_default().push(node.index());
+        }
+        groups
+    }
+
+    /// The path and the arguments of a `PowerAction`.
+    pub(super) fn power_action(&self, name: &str) -> Option<&[String]> {
+        if !self.has(Feature::PowerActions) {
+            return None;
+        }
+        self.config()?.conf.power.action(name)
+    }
+
+    fn suspend_nodes(&mut self, nodes: &[u32], program: Option<&str>) {
+        let call = self.call_power(Kind::Suspend, program, nodes, PowerTimes::suspend_timeout_s);
         let (now, resets) = (self.now_ms(), self.has_parameter("idle_on_node_suspend"));
         for index in nodes {
             self.edit_node(*index, |row| {
@@ -99,8 +123,8 @@ impl Cluster {
         }
     }
 
-    fn resume_nodes(&mut self, nodes: &[u32], conf: &PowerConf) {
-        self.call_power(Kind::Resume, conf.resume_program.as_deref(), nodes, PowerTimes::resume_timeout_s);
+    fn resume_nodes(&mut self, nodes: &[u32], program: Option<&str>) {
+        self.call_power(Kind::Resume, program, nodes, PowerTimes::resume_timeout_s);
         let now = self.now_ms();
         for index in nodes {
             self.edit_node(*index, |row| {
@@ -142,7 +166,8 @@ impl Cluster {
         let longest = nodes.iter().map(|node| timeout_s(node.line.power)).max();
         let Some((program, timeout_s)) = program.zip(longest) else { return 0 };
         let names: Vec<&str> = nodes.iter().map(|node| node.name()).collect();
-        let command = vec![program.to_owned(), hostlist::fold(&names)];
+        let mut command = self.power_action(program).map_or_else(|| vec![program.to_owned()], <[String]>::to_vec);
+        command.push(hostlist::fold(&names));
         self.add_call(CallRow { kind: kind.into(), command, timeout_s, ..CallRow::default() })
     }
 

@@ -49,6 +49,13 @@ impl Cluster {
             let text = "You can only specify a resume time when DOWNING or DRAINING a node. Request denied";
             return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, text));
         }
+        let is_power_request = matches!(
+            wish,
+            Some(NodeUpdate::PowerDown | NodeUpdate::PowerDownAsap | NodeUpdate::PowerDownForce | NodeUpdate::PowerUp)
+        );
+        if !command.power_action.is_empty() && self.power_action(&command.power_action).is_none() {
+            return Err(errno::ESLURM_INVALID_POWER_ACTION.into());
+        }
         if wish == Some(NodeUpdate::PowerUp) && self.has(Feature::MaxPoweredNodes) {
             self.check_power_up(&indexes)?;
         }
@@ -80,6 +87,9 @@ impl Cluster {
             }
             if let Some(counts) = gres_counts.get(at) {
                 self.edit_node(index, |row| row.gres_counts.clone_from(counts));
+            }
+            if is_power_request && self.has(Feature::PowerActions) {
+                self.edit_node(index, |row| row.power_action.clone_from(&command.power_action));
             }
             self.grant_wish(index, wish);
         }
