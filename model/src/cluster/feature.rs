@@ -169,6 +169,7 @@ features! {
     HetJobsPreempt = 12, "A heterogeneous job can preempt others.";
     MaxPoweredNodes = 12, "`scontrol power up` is refused above `max_powered_nodes`.";
     PowerActions = 12, "`PowerAction` acts.";
+    LossBehindDrain = 12, "A node that was lost while Muster had drained it counts as not responding when the drain is lifted.";
 }
 
 impl Feature {

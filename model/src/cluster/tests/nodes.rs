@@ -200,3 +200,22 @@ fn a_node_that_was_confirmed_dead_returns_only_by_registering() {
     scene.register(1, "boot-2", 1);
     assert!(scene.cluster.nodes.get(1).unwrap().is_usable());
 }
+
+#[test]
+fn a_node_that_was_lost_during_a_drain_follows_return_to_service_afterwards() {
+    for (service, answers, reason) in [(1, true, ""), (1, false, "Not responding"), (0, true, "Not responding")] {
+        let mut scene = Scene::up_with(&format!("{CONF}ReturnToService={service}"));
+        scene.raise_level();
+        scene.cluster.drain_by_itself(0, "sick");
+        scene.lose(0);
+        if answers {
+            scene.lead(Body::ReturnNode(muster_proto::durable::ReturnNode {
+                node: 0,
+                epoch: scene.cluster.nodes.get(0).unwrap().row.epoch,
+            }));
+        }
+        scene.cluster.lift_drain(0, |_| true);
+        let node = scene.cluster.nodes.get(0).unwrap();
+        assert_eq!((node.row.reason.as_str(), node.is_usable()), (reason, reason.is_empty()));
+    }
+}

@@ -7,6 +7,7 @@ use muster_proto::durable::{
 };
 
 use crate::cluster::command_result::{CommandResult, Refusal, ReportResult, done, require_admin, stale};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::automation::HELD_BACK;
 use crate::cluster::lifecycle::reboot::{is_down_for_reboot, is_rebooting};
 use crate::cluster::outcome::Outcome;
@@ -94,10 +95,17 @@ impl Cluster {
         if !self.node_may_return(command.node) {
             return Err(stale("it is being fenced"));
         }
+        self.edit_node(command.node, |row| row.not_responding = false);
+        self.return_to_service(command.node);
+        self.events.push(Event::ScheduleAgain);
+        Ok(done())
+    }
+
+    /// Sets a DOWN node up that answers, if `ReturnToService` allows that.
+    fn return_to_service(&mut self, index: u32) {
         let service = self.settings().map_or(0, |settings| settings.return_to_service);
         let now = self.now_ms();
-        self.edit_node(command.node, |row| {
-            row.not_responding = false;
+        self.edit_node(index, |row| {
             if row.base() == NodeBase::Down && !is_down_for_reboot(row) && returns_to_service(row, service, now) {
                 row.set_base(NodeBase::Up);
                 if !row.drain {
@@ -105,8 +113,6 @@ impl Cluster {
                 }
             }
         });
-        self.events.push(Event::ScheduleAgain);
-        Ok(done())
     }
 
     /// An operator confirms that the machine is off.
@@ -139,7 +145,26 @@ impl Cluster {
                 row.drain = false;
                 clear_reason(row);
             });
+            if self.has(Feature::LossBehindDrain) {
+                self.uncover_loss(index);
+            }
             self.events.push(Event::ScheduleAgain);
+        }
+    }
+
+    /// A drained node keeps the reason of its drain when it is lost. Without the drain, it is like any other lost node.
+    fn uncover_loss(&mut self, index: u32) {
+        let Some(node) = self.nodes.get(index).filter(|node| node.row.base() == NodeBase::Down) else { return };
+        let cause = node.faults().iter().rfind(|fault| matches!(fault.kind(), FaultKind::Silence | FaultKind::Down));
+        let Some(loss) = cause.filter(|fault| fault.kind() == FaultKind::Silence) else { return };
+        let lost_ms = loss.at_ms;
+        let answers = node.is_reachable() && !node.row.fencing;
+        self.edit_node(index, |row| {
+            NOT_RESPONDING.clone_into(&mut row.reason);
+            row.reason_ms = lost_ms;
+        });
+        if answers {
+            self.return_to_service(index);
         }
     }
 }
