@@ -43,10 +43,12 @@ pub(super) async fn run(term: Term) {
     }
 }
 
-/// Jobs wait for their prologs, so events wake this duty. Sites without one do not pay for that.
+/// Jobs wait for their prologs and epilogs, so events wake this duty. Sites without them do not pay for that.
 async fn pause(term: &Term, wake: &mut Option<Wake>) {
     let look_again = term.controller.settings.timers.look_again;
-    if term.member.config().is_none_or(|config| config.conf.scripts.prolog_slurmctld.is_empty()) {
+    if term.member.config().is_none_or(|config| {
+        config.conf.scripts.prolog_slurmctld.is_empty() && config.conf.scripts.epilog_slurmctld.is_empty()
+    }) {
         *wake = None;
         return tokio::time::sleep(look_again).await;
     }

@@ -155,6 +155,9 @@ fn of_topologies(cluster: &Cluster, job: &Job, privacy: &Privacy, mentions: &mut
 
 /// What a COMPLETING job waits for.
 fn awaited_nodes(cluster: &Cluster, job: &Job, privacy: &Privacy, mentions: &mut Mentions) -> Vec<String> {
+    if job.awaits_epilog_until_ms().is_some() {
+        return vec!["EpilogSlurmctld has not ended. The nodes are free already.".to_owned()];
+    }
     let Some(attempt) = job.live_attempt().filter(|attempt| is_ending(attempt)) else { return Vec::new() };
     let mut nodes_in = |phase: NodePhase| {
         let parts = attempt.nodes.iter().filter(|part| part.phase() == phase);

@@ -170,6 +170,7 @@ features! {
     MaxPoweredNodes = 12, "`scontrol power up` is refused above `max_powered_nodes`.";
     PowerActions = 12, "`PowerAction` acts.";
     LossBehindDrain = 12, "A node that was lost while Muster had drained it counts as not responding when the drain is lifted.";
+    AwaitedEpilog = 12, "A job that has ended stays COMPLETING while `EpilogSlurmctld` runs, and its dependent jobs wait.";
 }
 
 impl Feature {

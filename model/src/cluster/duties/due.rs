@@ -37,7 +37,7 @@ impl Cluster {
             .filter(|sluid| {
                 self.jobs.get(*sluid).is_some_and(|job| match self.expiry(job, now_ms) {
                     Some(cause) => cause != EndCause::Timeout || !may_be_frozen(job),
-                    None => wants_mail(job) || gives_up_switches(job, now_ms),
+                    None => wants_mail(job) || gives_up_epilog(job, now_ms) || gives_up_switches(job, now_ms),
                 })
             })
             .take(max)
@@ -91,6 +91,9 @@ impl Cluster {
             if gives_up_switches(&job, self.now_ms()) && budget.take(&job) {
                 self.edit_job_and_spec(*sluid, |_, spec| spec.request.options_mut().waits_for_switches = false);
                 self.events.push(Event::ScheduleAgain);
+            }
+            if gives_up_epilog(&job, self.now_ms()) && budget.take(&job) {
+                self.end_epilog_wait(*sluid);
             }
             let Some(cause) = self.expiry(&job, self.now_ms()) else { continue };
             // The rest is still due, and follows in the next command.
@@ -161,4 +164,8 @@ impl Cluster {
 
 fn gives_up_switches(job: &Job, now_ms: u64) -> bool {
     switch_wait_ends_ms(job).is_some_and(|at| at <= now_ms)
+}
+
+fn gives_up_epilog(job: &Job, now_ms: u64) -> bool {
+    job.awaits_epilog_until_ms().is_some_and(|at| at <= now_ms)
 }

@@ -7,10 +7,14 @@ use muster_proto::durable::{CallRow, ControllerProlog, EndCause, FinishCall, Sha
 use crate::cluster::command_result::{ReportResult, done, stale};
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, began_ms, is_ending};
 use crate::policy::has_user_nodes;
 use crate::resources::array;
+
+/// How long a job stays COMPLETING for `EpilogSlurmctld`, unless its timeout is longer. The program may hang.
+const EPILOG_WAIT_S_MAX: u64 = 600;
 
 impl Cluster {
     /// The variables about a job for programs on the controller.
@@ -73,14 +77,34 @@ impl Cluster {
 
     /// An attempt is over on all nodes.
     pub(super) fn call_epilog(&mut self, sluid: u64) {
-        if self.config().is_some_and(|config| !config.conf.scripts.epilog_slurmctld.is_empty()) {
-            self.call_hook(sluid, Kind::Epilog, "epilog_slurmctld");
+        let Some(config) = self.config().filter(|config| !config.conf.scripts.epilog_slurmctld.is_empty()) else {
+            return;
+        };
+        let wait_s = config.conf.scripts.epilog_timeout_s.map_or(0, u64::from).max(EPILOG_WAIT_S_MAX);
+        self.call_hook(sluid, Kind::Epilog, "epilog_slurmctld");
+        if self.has(Feature::AwaitedEpilog) {
+            let until_ms = self.now_ms().saturating_add(wait_s * 1_000);
+            self.edit_attempt(sluid, |attempt| attempt.epilog_until_ms = until_ms);
         }
+    }
+
+    /// `EpilogSlurmctld` has ended, or has taken too long.
+    pub(crate) fn end_epilog_wait(&mut self, sluid: u64) {
+        self.edit_attempt(sluid, |attempt| attempt.epilog_until_ms = 0);
+        if let Some(job) = self.jobs.get(sluid).cloned() {
+            self.send_array_summary(&job);
+        }
+        self.events.push(Event::ScheduleAgain);
     }
 
     /// After a failed prolog, a batch job is requeued and any other job is cancelled.
     pub(crate) fn finish_call(&mut self, command: &FinishCall) -> ReportResult {
         let call = self.calls.remove(command.id, &mut self.changed).ok_or_else(|| stale("no such call"))?;
+        let newest = self.jobs.get(call.sluid).and_then(|job| job.newest_attempt());
+        if call.kind() == Kind::Epilog && newest.is_some_and(|it| it.number == call.attempt && it.epilog_until_ms != 0)
+        {
+            self.end_epilog_wait(call.sluid);
+        }
         let job = self.job_awaiting(&call);
         let Some(requeue) = job.map(|job| job.may_requeue()) else { return Ok(done()) };
         self.set_prolog(call.sluid, if command.failed { ControllerProlog::Failed } else { ControllerProlog::Passed });

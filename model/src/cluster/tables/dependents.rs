@@ -42,7 +42,7 @@ impl Progress {
     pub(crate) fn of(job: &Job) -> Self {
         let started_ms = job.newest_attempt().map_or(0, |attempt| attempt.start_ms);
         match () {
-            () if job.is_over() => {
+            () if job.frees_dependents() => {
                 Self::Over { ok: job.state() == JobState::Completed, stages_out: job.row.buffer_phase().is_stage_out() }
             }
             () if job.state().is_finished() => Self::Begun(0),

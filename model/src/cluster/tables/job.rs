@@ -152,11 +152,23 @@ impl Job {
         match self.live_attempt() {
             Some(attempt) if attempt.end_ms != 0 => JobFlags::COMPLETING,
             Some(attempt) if attempt.start_ms == 0 && !is_suspended(attempt) => JobFlags::CONFIGURING,
+            _ if self.awaits_epilog_until_ms().is_some() => JobFlags::COMPLETING,
             _ if self.row.buffer_phase().is_stage_out() && self.state().is_finished() => JobFlags::STAGE_OUT,
             _ if self.is_held_by_reservation() => JobFlags::RESV_DEL_HOLD,
             _ if self.row.special_exit && self.state() == JobState::Pending => JobFlags::SPECIAL_EXIT,
             _ => JobFlags::NONE,
         }
+    }
+
+    /// Until when a job that has ended waits for `EpilogSlurmctld` at most. Its nodes are free already.
+    pub fn awaits_epilog_until_ms(&self) -> Option<u64> {
+        let until_ms = self.newest_attempt()?.epilog_until_ms;
+        (until_ms != 0 && self.state().is_finished()).then_some(until_ms)
+    }
+
+    /// Whether it is over for the jobs that depend on it.
+    pub(crate) fn frees_dependents(&self) -> bool {
+        self.is_over() && self.awaits_epilog_until_ms().is_none()
     }
 
     /// Why the job waits, or how it ended.

@@ -100,7 +100,7 @@ impl IndexKeys {
             ended_ms: job.is_over().then_some(row.end_ms),
             due_ms: due_ms(job),
             turn_ms: job.awaits_turn_since_ms(),
-            name: (!job.is_over()).then(|| name(job)),
+            name: (!job.frees_dependents()).then(|| name(job)),
             bytes: if row.array_sluid == 0 || row.array_sluid == row.sluid { job.interned().bytes } else { 0 },
             terms: job.spec().dependency.as_ref().map_or(0, |dependency| dependency.terms.len() as u64),
             licenses: match live {
@@ -147,10 +147,18 @@ fn due_ms(job: &Job) -> Option<u64> {
     let running = job.live_attempt().filter(|attempt| attempt.end_ms == 0 && attempt.preempt_end_ms != 0);
     let preempted = running.map(|attempt| attempt.preempt_end_ms);
     let limit = job.next_mark().map(|mark| mark.at_ms).or_else(|| job.limit_ends_ms());
-    [limit, deadline, job.stepless_ends_ms(), preempted, job.leaves_ms(), switch_wait_ends_ms(job)]
-        .into_iter()
-        .flatten()
-        .min()
+    [
+        limit,
+        deadline,
+        job.stepless_ends_ms(),
+        preempted,
+        job.leaves_ms(),
+        job.awaits_epilog_until_ms(),
+        switch_wait_ends_ms(job),
+    ]
+    .into_iter()
+    .flatten()
+    .min()
 }
 
 /// All records of an array have the sluid of the array, because its tasks do not wait for each other. Nor do components.

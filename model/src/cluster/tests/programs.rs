@@ -67,3 +67,28 @@ fn triggers_of_time_fire_at_their_offsets_and_once() {
     scene.released(sluid, 0);
     assert_eq!(scene.cluster.triggers.len(), 1, "the trigger of a job ends with it");
 }
+
+#[test]
+fn a_job_and_its_dependents_wait_for_the_controllers_epilog_but_not_for_ever() {
+    for hangs in [false, true] {
+        let mut scene = Scene::up_with(&format!("{CONF}EpilogSlurmctld=/e\n"));
+        scene.raise_level();
+        let sluid = scene.run(batch(), &[(0, 1)]);
+        let term = DependencyTerm {
+            kind: dependency_term::Kind::AfterOk.into(),
+            job_id: scene.job(sluid).row.job_id,
+            ..DependencyTerm::default()
+        };
+        let next = scene.submit(JobSpec { dependency: Some(Dependency { terms: vec![term], any: false }), ..batch() });
+        scene.exit(sluid, 0, BATCH, 0);
+        scene.released(sluid, 0);
+        assert_eq!((scene.long_state(sluid), scene.started_by_cycle()), ("COMPLETING", vec![]));
+        if hangs {
+            scene.later(600_000);
+            scene.lead(Body::ExpireJobs(ExpireJobs { sluids: scene.cluster.due(scene.now_ms, 9) }));
+        } else {
+            scene.lead(Body::FinishCall(FinishCall { id: calls(&scene)[0].id, failed: true }));
+        }
+        assert_eq!((scene.long_state(sluid), scene.started_by_cycle()), ("COMPLETED", vec![next]));
+    }
+}

@@ -143,6 +143,9 @@ fn shift_row(row: &mut JobRow, keeps_eligible: bool, shift: Shift) {
     times.extend((!keeps_eligible).then_some(&mut row.eligible_ms));
     for it in &mut row.attempts {
         times.extend((it.preempted_ms > shift.now_ms).then_some(&mut it.preempt_end_ms));
+        if it.end_ms > shift.now_ms {
+            times.push(&mut it.epilog_until_ms);
+        }
         times.extend([&mut it.placed_ms, &mut it.start_ms, &mut it.end_ms, &mut it.preempted_ms]);
         times.extend([&mut it.suspended_since_ms, &mut it.resumed_ms, &mut it.resized_ms]);
         times.extend(it.nodes.iter_mut().map(|part| &mut part.since_ms));
