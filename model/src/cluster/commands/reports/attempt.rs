@@ -125,10 +125,10 @@ impl Cluster {
         if let Some(job) = unlaunched {
             self.note_launch_error(report.sluid, report.node, &report.why);
             if report.why == LOGIN_FAILED && self.has(Feature::OwnerReleasesLogin) {
-                self.end_after_failed_login(&job, report.node);
+                self.end_after_failed_login(&job);
             } else {
                 let again = job.may_requeue() || (report.prolog_failed && self.requeues_after_prolog(&job));
-                self.end_unlaunched(&job, report.node, 0, again, true);
+                self.end_unlaunched(&job, Some(report.node), 0, again, true);
             }
         }
         if report.tombstone {
@@ -138,13 +138,13 @@ impl Cluster {
     }
 
     /// With `--auto-resume` it counts like an output file that cannot be opened: the job tries again after pauses.
-    fn end_after_failed_login(&mut self, job: &Job, node: u32) {
+    fn end_after_failed_login(&mut self, job: &Job) {
         const EXIT_CODE_1: u32 = 1 << 8;
         if !job.may_requeue() {
             self.end_work(job.sluid(), Ending { by_uid: Some(0), ..Ending::of(EndCause::Cancelled) });
         } else if job.spec().auto_resume {
             self.end_work(job.sluid(), Ending { wait_status: EXIT_CODE_1, ..Ending::of(EndCause::LaunchFailed) });
-        } else if self.end_unlaunched(job, node, 0, true, true) {
+        } else if self.end_unlaunched(job, None, 0, true, true) {
             self.leave_hold_to_owner(job.sluid());
         }
     }
@@ -162,13 +162,15 @@ impl Cluster {
     pub(crate) fn end_unlaunched(
         &mut self,
         job: &Job,
-        node: u32,
+        faulty_node: Option<u32>,
         wait_status: u32,
         again: bool,
         may_hold: bool,
     ) -> bool {
-        if job.recovers() {
-            self.blame_node(job.sluid(), node);
+        match faulty_node {
+            Some(node) if job.recovers() => self.blame_node(job.sluid(), node),
+            Some(_) => {}
+            None => self.forfeit_priority(job.sluid()),
         }
         let no_hold =
             self.config().is_some_and(|it| it.conf.scheduler_parameters.contains_key("nohold_on_prolog_fail"));

@@ -114,7 +114,7 @@ impl Cluster {
         if !report.exit.drain_reason.is_empty() {
             let is_plugin = self.has(Feature::Spank) && report.exit.drain_reason == PLUGIN_FAILED;
             let may_hold = !is_plugin || self.keeps_failing_in_plugin(report);
-            self.end_unlaunched(&job, report.node, status, job.may_requeue(), may_hold);
+            self.end_unlaunched(&job, Some(report.node), status, job.may_requeue(), may_hold);
             return;
         }
         let cause = match () {

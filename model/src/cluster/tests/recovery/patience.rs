@@ -149,3 +149,15 @@ fn a_job_that_may_come_back_is_listed_as_running_until_it_is_cancelled() {
     site.confirm_dead(1);
     assert_eq!(listed(&site), JobState::Cancelled);
 }
+
+#[test]
+fn the_failed_login_of_an_expedited_job_is_no_fault_of_its_node() {
+    let mut site = Site::new("");
+    let sluid = site.start(expedited(1));
+    let node = site.nodes_of(sluid)[0];
+    let epoch = site.scene.cluster.nodes.get(node).unwrap().row.epoch;
+    let why = LOGIN_FAILED.to_owned();
+    site.scene.node(Body::RecordRefused(RecordRefused { sluid, attempt: 1, node, epoch, why, ..Default::default() }));
+    assert_eq!(site.interruption(sluid), None);
+    assert!(site.scene.job(sluid).is_held());
+}
