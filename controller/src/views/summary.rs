@@ -60,6 +60,7 @@ pub(super) fn row(context: &DisplayContext, job: &Job) -> JobRow {
         het_offset: row.het_offset,
         het_size: row.het_size,
         special_exit: row.special_exit,
+        requeue_hold: row.requeue_hold,
         buffer: super::withheld::buffer(job),
         end_ms: row.end_ms,
         exit_status: row.exit_status,

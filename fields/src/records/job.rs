@@ -102,6 +102,7 @@ impl Job {
             (self.row.buffer_phase().is_stage_out() && base.is_finished(), JobFlags::STAGE_OUT),
             (waits_for_none, JobFlags::RESV_DEL_HOLD),
             (self.row.special_exit && base == JobState::Pending, JobFlags::SPECIAL_EXIT),
+            (self.row.requeue_hold && base == JobState::Pending, JobFlags::REQUEUE_HOLD),
             (self.row.expediting && base == JobState::Pending && !self.row.requeue_pending, JobFlags::EXPEDITING),
         ];
         let flags = flags.into_iter().filter(|(is_so, _)| *is_so).fold(JobFlags::NONE, |all, (_, flag)| all | flag);

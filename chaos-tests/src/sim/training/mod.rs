@@ -25,7 +25,7 @@ pub(crate) const CONF: &str =
 pub enum Training {
     /// A long job with `--auto-resume` and `--hang-timeout`.
     Resumes,
-    /// A long job with `--requeue=expedite`, which a bad exit of its own ends for good.
+    /// A long job with `--requeue=expedite`, which is held after a bad exit of its own.
     Expedited,
     /// A job with `--auto-resume` whose script always fails.
     Hopeless,

@@ -125,6 +125,7 @@ impl Cluster {
         if self.jobs.get(sluid).is_none_or(|job| job.live_attempt().is_some()) {
             return;
         }
+        self.hold_after_own_failure(sluid);
         self.settle_released_exit(sluid);
         self.close_interruption(sluid);
         self.judge_nodes(sluid);
@@ -137,7 +138,7 @@ impl Cluster {
             drop(job);
             let pause_ms = self.prepare_restart(sluid);
             self.set_steps_aside(sluid);
-            let delay_ms = self.requeue_delay_ms();
+            let delay_ms = self.requeue_delay_of(sluid);
             self.edit_job_and_spec(sluid, |row, spec| make_pending_again(row, spec, delay_ms));
             self.pause_restart(sluid, pause_ms);
             self.restart_age(sluid);

@@ -15,7 +15,7 @@ impl Cluster {
             return self.edit_job(sluid, |row| (row.state, row.reason, row.requeue_pending) = (pending, 0, true));
         }
         self.set_steps_aside(sluid);
-        let delay_ms = self.requeue_delay_ms();
+        let delay_ms = self.requeue_delay_of(sluid);
         self.edit_job_and_spec(sluid, |row, spec| {
             (row.state, row.reason, row.end_ms) = (pending, 0, now);
             row.reason_detail.clear();

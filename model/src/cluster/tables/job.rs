@@ -156,6 +156,7 @@ impl Job {
             _ if self.row.buffer_phase().is_stage_out() && self.state().is_finished() => JobFlags::STAGE_OUT,
             _ if self.is_held_by_reservation() => JobFlags::RESV_DEL_HOLD,
             _ if self.row.special_exit && self.state() == JobState::Pending => JobFlags::SPECIAL_EXIT,
+            _ if self.row.requeue_hold && self.state() == JobState::Pending => JobFlags::REQUEUE_HOLD,
             _ => JobFlags::NONE,
         }
     }

@@ -47,6 +47,7 @@ impl Cluster {
             row.set_hold(HoldKind::None);
             row.held_by = None;
             row.special_exit = false;
+            row.requeue_hold = false;
             (row.priority, row.priority_fixed) = (priority, fixed);
             spec.policy.hold = false;
             if row.state != JobState::Pending.code() {

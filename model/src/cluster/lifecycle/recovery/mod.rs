@@ -12,5 +12,6 @@ pub(crate) mod faults;
 mod verdict;
 
 pub(crate) mod bad_nodes;
+mod expedite;
 mod priority;
 mod restarts;

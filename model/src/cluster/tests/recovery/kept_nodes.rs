@@ -50,7 +50,7 @@ fn nodes_are_kept_while_a_bad_exit_is_undecided_and_freed_when_it_is_final() {
     site.release(sluid, &[0, 1, 3]);
     assert_eq!(running(&site, &others), 2);
     site.release(sluid, &[2]);
-    assert_eq!((site.scene.long_state(sluid), running(&site, &others)), ("FAILED", 6));
+    assert_eq!((site.scene.long_state(sluid), running(&site, &others)), ("REQUEUE_HOLD", 6));
 }
 
 #[test]

@@ -161,3 +161,25 @@ fn the_failed_login_of_an_expedited_job_is_no_fault_of_its_node() {
     assert_eq!(site.interruption(sluid), None);
     assert!(site.scene.job(sluid).is_held());
 }
+
+#[test]
+fn an_expedited_job_is_held_after_an_exit_code_of_its_own() {
+    for (wait_status, state) in [(FAILED, "REQUEUE_HOLD"), (9, "FAILED"), (0, "COMPLETED")] {
+        let mut site = Site::new("");
+        let sluid = site.start(expedited(2));
+        site.finish(sluid, wait_status);
+        assert_eq!(site.scene.long_state(sluid), state);
+    }
+}
+
+#[test]
+fn only_an_expedited_job_has_no_delay_after_scontrol_requeue() {
+    for (spec, state) in [(expedited(1), "RUNNING"), (plain(1), "PENDING")] {
+        let mut site = Site::new("");
+        let sluid = site.start(spec);
+        let target = Some(JobTarget { sluid, ..JobTarget::default() });
+        site.scene.client(ALICE, Body::RequeueJob(RequeueJob { target, ..RequeueJob::default() }));
+        site.release(sluid, &[0]);
+        assert_eq!(site.scene.long_state(sluid), state);
+    }
+}
