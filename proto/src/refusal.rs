@@ -46,6 +46,9 @@ pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> Strin
         (RefusalCode::ControllersBehindStage, [names]) => format!(
             "these controllers have not followed the last stage: {names}. Start them, or see their logs, and try again"
         ),
+        (RefusalCode::TooManyUserTriggers, [own, all]) => {
+            format!("there is no room for another trigger: you have {own}, and the cluster has {all}")
+        }
         // A newer controller can send a code that this program does not know.
         (_, values) => format!("refusal {} ({})", coded.code, values.join(", ")),
     }

@@ -12,7 +12,7 @@ impl ControllerContext {
         let Some(config) = self.member().and_then(|member| member.config()) else { return };
         let Some(path) = kind.path_in(&config.conf) else { return };
         let variables = [("SLURM_CONF".to_owned(), config.files.root().to_owned())];
-        let call = ProgramCall { kind, program: Path::new(&path), arguments, variables: &variables, limit };
+        let call = ProgramCall { kind, program: Path::new(&path), arguments, variables: &variables, limit, user: None };
         let result = self.settings.programs.run(call).await.map_err(|why| why.to_string());
         match &result {
             Ok(()) => tracing::info!(arguments = arguments.first(), "{} completed successfully", kind.key()),

@@ -78,13 +78,16 @@ async fn call_when_startable(term: &Term, row: &CallRow) -> Result<(), ProgramEr
     let waits = || match row.kind() {
         Kind::Prolog => term.member.local.read(|cluster| cluster.job_awaiting(row).is_some()),
         Kind::Epilog => began.elapsed() < EPILOG_WAIT_MAX,
-        Kind::Command | Kind::Suspend | Kind::Resume => false,
+        Kind::Command | Kind::UserCommand | Kind::Suspend | Kind::Resume => false,
     };
     loop {
         let config = term.member.config().expect("a cluster with calls has a configuration");
         let kind = program_kind(&config, row);
         let result = call(term, &config, row, &mut done).await;
-        troubles.record_run(kind.key(), result.clone().map_err(|why| why.to_string()));
+        // The failure of a user's program is no trouble of the controller.
+        if row.kind() != Kind::UserCommand {
+            troubles.record_run(kind.key(), result.clone().map_err(|why| why.to_string()));
+        }
         if !matches!(result, Err(ProgramError::NotStarted(_))) {
             return result;
         }
@@ -113,7 +116,7 @@ fn program_kind(config: &InForce, row: &CallRow) -> ProgramKind {
         Kind::Suspend => ProgramKind::Suspend,
         Kind::Resume => ProgramKind::Resume,
         Kind::Command if row.command.first().map(String::as_str) == reboot_program(&config.conf) => ProgramKind::Reboot,
-        Kind::Command => ProgramKind::Trigger,
+        Kind::Command | Kind::UserCommand => ProgramKind::Trigger,
     }
 }
 
@@ -133,6 +136,7 @@ async fn call(
         Kind::Prolog => (&scripts.prolog_slurmctld, scripts.prolog_timeout_s),
         Kind::Epilog => (&scripts.epilog_slurmctld, scripts.epilog_timeout_s),
         Kind::Command => return run_command(term, kind, row, &variables).await,
+        Kind::UserCommand => return run_as_user(term, row, variables).await,
         Kind::Suspend | Kind::Resume => {
             tracing::info!(command = row.command.join(" "), "power saving runs a program");
             let file = match row.command.last() {
@@ -149,7 +153,7 @@ async fn call(
         for path in programs.matching(kind, pattern).await? {
             if !done.contains(&(line, path.clone())) {
                 programs
-                    .run(ProgramCall { kind, program: &path, arguments: &[], variables: &variables, limit })
+                    .run(ProgramCall { kind, program: &path, arguments: &[], variables: &variables, limit, user: None })
                     .await?;
                 done.insert((line, path));
             }
@@ -166,6 +170,30 @@ async fn run_command(
 ) -> Result<(), ProgramError> {
     let (path, arguments) = row.command.split_first().ok_or_else(|| ProgramError::Failed("no program".to_owned()))?;
     let limit = COMMAND_MAX.max(Duration::from_secs(row.timeout_s.into()));
-    let call = ProgramCall { kind, program: Path::new(path), arguments, variables, limit };
+    let call = ProgramCall { kind, program: Path::new(path), arguments, variables, limit, user: None };
+    term.controller.settings.programs.run(call).await
+}
+
+/// A shell of the user opens the program, so that root never touches a path that a user has chosen.
+async fn run_as_user(term: &Term, row: &CallRow, mut variables: Vec<(String, String)>) -> Result<(), ProgramError> {
+    let user = loop {
+        match term.controller.users.by_uid(row.user).await {
+            Ok(Some(user)) => break user,
+            Ok(None) => return Err(ProgramError::Failed(format!("no user has the uid {}", row.user))),
+            Err(_) => tokio::time::sleep(START_PAUSE).await,
+        }
+    };
+    variables.push(("HOME".to_owned(), user.home.clone()));
+    variables.push(("USER".to_owned(), user.name.clone()));
+    let mut arguments = vec!["-c".to_owned(), r#"exec "$0" "$@""#.to_owned()];
+    arguments.extend_from_slice(&row.command);
+    let call = ProgramCall {
+        kind: ProgramKind::Trigger,
+        program: Path::new("/bin/sh"),
+        arguments: &arguments,
+        variables: &variables,
+        limit: COMMAND_MAX,
+        user: Some(&user),
+    };
     term.controller.settings.programs.run(call).await
 }

@@ -51,6 +51,7 @@ impl Mailer for MailProg {
                 arguments: &arguments,
                 variables: &variables,
                 limit: MAIL_PROG,
+                user: None,
             };
             program::run(call).await.map_err(|why| why.to_string())
         })

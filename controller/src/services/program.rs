@@ -1,4 +1,4 @@
-//! Runs a program of the site as this controller's user.
+//! Runs a program of the site as this controller's user, or the program of a user's trigger as that user.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -10,11 +10,12 @@ pub(super) use muster_channel::outside::PATH;
 use muster_channel::outside::{self, Lane};
 use muster_dialect::conf::Config;
 use nix::sys::signal::{Signal, killpg};
-use nix::unistd::Pid;
+use nix::unistd::{Gid, Pid, Uid, setgid, setgroups, setsid, setuid};
 use tokio::process::{Child, Command};
 use tokio::time::{Instant, timeout};
 
 use super::interpreter::{Interpreter, WorkerProcess};
+use super::users::User;
 
 /// Longest value of a variable, bytes. The kernel refuses 128 KiB with the name.
 const VALUE_BYTES_MAX: usize = 127 * 1024;
@@ -143,6 +144,8 @@ pub struct ProgramCall<'a> {
     pub variables: &'a [(String, String)],
     /// Its longest run, with its start.
     pub limit: Duration,
+    /// `None`: it runs as this controller's user.
+    pub user: Option<&'a User>,
 }
 
 /// Runs prologs, epilogs, and the programs of triggers and of power saving.
@@ -198,7 +201,7 @@ impl Programs for Processes {
 
 /// Runs it with only the call's variables. Its process group is killed after the limit, or when the future is dropped.
 pub(super) async fn run(call: ProgramCall<'_>) -> Result<(), ProgramError> {
-    let ProgramCall { kind, program, arguments, variables, limit } = call;
+    let ProgramCall { kind, program, arguments, variables, limit, user } = call;
     let text = |why: &dyn std::fmt::Display| format!("{}: {why}", program.display());
     let failed = |why: &dyn std::fmt::Display| ProgramError::Failed(text(why));
     let began = Instant::now();
@@ -208,7 +211,12 @@ pub(super) async fn run(call: ProgramCall<'_>) -> Result<(), ProgramError> {
         // A text of a job must not keep the program from starting.
         command.env(name, if value.len() > VALUE_BYTES_MAX || value.contains('\0') { "" } else { value });
     }
-    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
+    command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
+    if let Some(user) = user {
+        run_as(&mut command, user);
+    } else {
+        command.process_group(0);
+    }
     let mut child = kind.lane().start(command, limit.min(START_MAX)).await.map_err(|why| match why.kind() {
         // These come from the call, so another try or another host would not help.
         io::ErrorKind::ArgumentListTooLong | io::ErrorKind::InvalidInput => failed(&why),
@@ -220,6 +228,21 @@ pub(super) async fn run(call: ProgramCall<'_>) -> Result<(), ProgramError> {
     // Mail programs deliver in the background.
     group.0.take();
     if status.success() { Ok(()) } else { Err(failed(&status)) }
+}
+
+/// The program gets only the ids of the user. Its own session keeps it from this controller's terminal.
+fn run_as(command: &mut Command, user: &User) {
+    let uid = Uid::from_raw(user.uid);
+    let gid = Gid::from_raw(user.gid);
+    let groups: Vec<Gid> = user.groups.iter().map(|group| Gid::from_raw(group.gid)).collect();
+    let change_user = move || -> io::Result<()> {
+        setsid()?;
+        setgroups(&groups)?;
+        setgid(gid)?;
+        Ok(setuid(uid)?)
+    };
+    // SAFETY: between fork and exec, the closure makes only system calls, and allocates nothing.
+    unsafe { command.pre_exec(change_user) };
 }
 
 /// Kills the process group of a program when it is dropped.

@@ -172,6 +172,7 @@ features! {
     LossBehindDrain = 12, "A node that was lost while Muster had drained it counts as not responding when the drain is lifted.";
     AwaitedEpilog = 12, "A job that has ended stays COMPLETING while `EpilogSlurmctld` runs, and its dependent jobs wait.";
     ExpeditedHold = 12, "With `--requeue=expedite`, a job is held after a bad exit of its own, and `scontrol requeue` has no delay.";
+    UserTriggers = 12, "`allow_user_triggers` acts.";
 }
 
 impl Feature {

@@ -76,6 +76,7 @@ impl Receiver {
                     arguments: &[],
                     variables: &variables,
                     limit: DELIVERY_MAX,
+                    user: None,
                 };
                 programs.run(call).await.map_err(|why| why.to_string())
             }

@@ -64,6 +64,7 @@ pub(super) const SELECT: &[&str] = &[
 
 /// SlurmctldParameters
 pub(super) const SLURMCTLD: &[&str] = &[
+    "allow_user_triggers",
     "cloud_dns",
     "cloud_reg_addrs",
     "disable_triggers",

@@ -59,7 +59,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("NodeFeaturesPlugins=*", Differs("only `helpers.conf` changes features")),
     ("PrioritySiteFactorPlugin", Differs("site factors come only from `scontrol update`")),
     ("SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ,ONE_TASK_PER_SHARING_GRES", Differs("a job has parts of one GPU on a node, which all its tasks share")),
-    ("SlurmctldParameters=allow_user_triggers", Differs("SlurmUser may set triggers, and no other user")),
     ("SwitchType=cray_aries,hpe_slingshot", Differs("steps get no network id, so MPI between nodes fails where the fabric needs one")),
 ];
 

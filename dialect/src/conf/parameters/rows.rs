@@ -115,6 +115,8 @@ pub const BF_HET_IMMEDIATE: Word = word("SchedulerParameters", "bf_hetjob_immedi
 pub const DELAY_BOOT: Word = word("SchedulerParameters", "delay_boot", Number(0, 525_600), "0", "The default of `--delay-boot`, in minutes.");
 #[rustfmt::skip]
 pub const MAX_POWERED_NODES: Word = word("SlurmctldParameters", "max_powered_nodes", COUNT, "", "Power saving resumes no node while so many are powered up.");
+#[rustfmt::skip]
+pub const USER_TRIGGERS: Word = word("SlurmctldParameters", "allow_user_triggers", Flag, "", "All users may set triggers, if the controllers run as root. The program runs as the user who has set it.");
 
 /// The words of a key stand together.
 #[rustfmt::skip]
@@ -159,12 +161,10 @@ pub const ALL: &[Word] = &[
     word("PreemptParameters", "suspend_grace_time", COUNT, "", "Seconds between SIGTSTP and the stop of a suspended job. Without it, there is no SIGTSTP."),
     word("PreemptParameters", "youngest_first", Flag, "", "The jobs that started last are preempted first, whatever their rank."),
     ALLOW_ZERO_LICENSES,
-    DELAY_BOOT,
-    BF_HET_IMMEDIATE,
-    BF_HET_PRIORITY,
-    SOFT_TIME_MIN,
     ASSOC_LIMIT_STOP,
     word("SchedulerParameters", "bf_continue", Flag, "", "Muster always does this."),
+    BF_HET_IMMEDIATE,
+    BF_HET_PRIORITY,
     BF_INTERVAL,
     BF_RESERVE_COUNT,
     word("SchedulerParameters", "bf_licenses", Flag, "", "Muster always does this."),
@@ -178,6 +178,7 @@ pub const ALL: &[Word] = &[
     BF_SHORTEST_FIRST,
     BF_WINDOW,
     QUEUE_DEPTH,
+    DELAY_BOOT,
     word("SchedulerParameters", "disable_hetjob_steps", Flag, "", "No step may span several components of a heterogeneous job."),
     word("SchedulerParameters", "disable_job_shrink", Flag, "", "`scontrol update` refuses to reduce the nodes of a running job, also for root."),
     word("SchedulerParameters", "enable_hetjob_steps", Flag, "", "Steps may span them, which is the default."),
@@ -198,15 +199,18 @@ pub const ALL: &[Word] = &[
     word("SchedulerParameters", "requeue_delay", COUNT, "120", "Seconds that a requeued job waits before it may start again."),
     REQUEUE_ON_RESUME_FAILURE,
     SPEC_CORES_FIRST,
+    SOFT_TIME_MIN,
     word("SchedulerParameters", "whole_hetjob", Flag, "", "The id of any component stands for the whole heterogeneous job."),
     word("ScronParameters", "enable", Flag, "", "`scrontab` always works, also without this option."),
     word("ScronParameters", "explicit_scancel", Flag, "", "`scancel` ends the job of a crontab only with `--cron`."),
+    USER_TRIGGERS,
     word("SlurmctldParameters", "cloud_dns", Flag, "", "Cloud nodes are reached by their names, and never at the address from which they register."),
     word("SlurmctldParameters", "cloud_reg_addrs", Flag, "", "A cloud node is reached at the address from which it registers."),
     word("SlurmctldParameters", "disable_triggers", Flag, "", "`strigger --set` is refused for all users. Existing triggers still fire."),
     word("SlurmctldParameters", "enable_configless", Flag, "", "Hosts may fetch the configuration from a controller."),
     EXPEDITED_REQUEUE,
     word("SlurmctldParameters", "idle_on_node_suspend", Flag, "", "A node loses the states DOWN, DRAIN and FAIL when it is powered down."),
+    MAX_POWERED_NODES,
     word("SlurmctldParameters", "muster_admin_hosts", Hosts, "", "The hosts from which root may change the cluster itself.").if_wrong(Some("a wrong list names no admin host")),
     word("SlurmctldParameters", "muster_diskless_nodes", Flag, "", "munge alone proves the name of a node."),
     ELECTION_MS,
@@ -236,7 +240,6 @@ pub const ALL: &[Word] = &[
     RL_REFILL_RATE,
     RL_TABLE_SIZE,
     USER_RESERVATION_DELETE,
-    MAX_POWERED_NODES,
     word("SlurmdParameters", "allow_ecores", Flag, "", "Efficiency cores always count, also without this option."),
     word("SlurmdParameters", "config_overrides", Flag, "", "Less hardware than configured does not drain a node."),
     word("SlurmdParameters", "contain_spank", Flag, "", "`user_init`, `task_post_fork` and `task_exit` of SPANK plugins see the job's private directories."),

@@ -11,8 +11,8 @@ use crate::resources::BitSet;
 impl Cluster {
     /// Whether `command` would change something at `now_ms`.
     pub fn are_triggers_due(&self, command: &FireTriggers, now_ms: u64) -> bool {
-        let room = self.calls.has_room(Kind::Command);
-        self.triggers.iter().any(|row| is_outdated(row, command) || room && self.due_nodes(row, now_ms).is_some())
+        let is_due = |row: &TriggerRow| self.due_nodes(row, now_ms).is_some() && self.calls.has_room(call_kind(row));
+        self.triggers.iter().any(|row| is_outdated(row, command) || is_due(row))
     }
 
     pub(crate) fn fire_triggers(&mut self, command: &FireTriggers) -> CommandResult {
@@ -24,7 +24,7 @@ impl Cluster {
         }
         let due = |row: &TriggerRow| self.due_nodes(row, self.now_ms()).map(|nodes| (row.clone(), nodes));
         for (row, nodes) in self.triggers.iter().filter_map(due).collect::<Vec<_>>() {
-            if self.calls.has_room(Kind::Command) {
+            if self.calls.has_room(call_kind(&row)) {
                 self.fire(row, &nodes);
             }
         }
@@ -55,7 +55,8 @@ impl Cluster {
         let subject = if row.sluid == 0 { hostlist::fold(&names) } else { trigger.job_id.to_string() };
         let words = trigger.program.split_whitespace().chain(subject.split_whitespace());
         let command = words.map(str::to_owned).collect();
-        self.add_call(CallRow { kind: Kind::Command.into(), command, ..CallRow::default() });
+        let user = if row.runs_as_user { row.user } else { 0 };
+        self.add_call(CallRow { kind: call_kind(&row).into(), user, command, ..CallRow::default() });
         if trigger.permanent && (row.sluid == 0 || self.jobs.get(row.sluid).is_some_and(|job| !job.is_over())) {
             let again = TriggerRow { event_ms: 0, hit: Default::default(), fired_ms: self.now_ms(), ..row };
             self.triggers.put(again.id, again, &mut self.changed);
@@ -87,4 +88,9 @@ impl Cluster {
 /// Whether the controllers have changed since the trigger saw them.
 fn is_outdated(row: &TriggerRow, command: &FireTriggers) -> bool {
     row.controllers.as_ref().zip(command.controllers.as_ref()).is_some_and(|(was, is)| was != is)
+}
+
+/// The programs of users have their own kind, so that they cannot delay those of the site.
+fn call_kind(row: &TriggerRow) -> Kind {
+    if row.runs_as_user { Kind::UserCommand } else { Kind::Command }
 }

@@ -24,10 +24,12 @@ pub struct CallTable {
 impl CallTable {
     /// The calls that should be running: the oldest of each kind. Those of one job run one after the other.
     pub fn runnable(&self) -> impl Iterator<Item = &CallRow> {
-        [Kind::Prolog, Kind::Epilog, Kind::Command, Kind::Resume, Kind::Suspend].into_iter().flat_map(move |kind| {
-            let rows = self.ids_of(kind).filter_map(|id| self.rows.get(&id));
-            rows.filter(|row| row.sluid == 0 || self.first_of(row.sluid) == Some(row.id)).take(RUNNING_CALLS_MAX)
-        })
+        [Kind::Prolog, Kind::Epilog, Kind::Command, Kind::UserCommand, Kind::Resume, Kind::Suspend]
+            .into_iter()
+            .flat_map(move |kind| {
+                let rows = self.ids_of(kind).filter_map(|id| self.rows.get(&id));
+                rows.filter(|row| row.sluid == 0 || self.first_of(row.sluid) == Some(row.id)).take(RUNNING_CALLS_MAX)
+            })
     }
 
     /// The calls of one kind, oldest first.

@@ -92,3 +92,23 @@ fn a_job_and_its_dependents_wait_for_the_controllers_epilog_but_not_for_ever() {
         assert_eq!((scene.long_state(sluid), scene.started_by_cycle()), ("COMPLETED", vec![next]));
     }
 }
+
+#[test]
+fn users_have_their_own_triggers_if_the_site_allows_that() {
+    let of_root = (Kind::Command, 0);
+    for (line, expected) in
+        [("", vec![of_root]), ("SlurmctldParameters=allow_user_triggers", vec![of_root, (Kind::UserCommand, ALICE)])]
+    {
+        let mut scene = Scene::up_with(&format!("{CONF}{line}"));
+        scene.raise_level();
+        for user in [ALICE, BOB, 0] {
+            let trigger =
+                Trigger { events: vec![TriggerEvent::Down.into()], program: "/p".into(), ..Trigger::default() };
+            scene.client(user, Body::SetTrigger(SetTrigger { trigger: Some(trigger), controllers: None }));
+            scene.client(BOB, Body::ClearTriggers(ClearTriggers { user: Some(user), ..ClearTriggers::default() }));
+        }
+        scene.lose(0);
+        scene.lead(Body::FireTriggers(FireTriggers::default()));
+        assert_eq!(calls(&scene).iter().map(|call| (call.kind(), call.user)).collect::<Vec<_>>(), expected);
+    }
+}
