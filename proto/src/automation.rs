@@ -4,7 +4,7 @@ use crate::durable::{AutomaticRule, Decision, Restraint, Suspicion};
 
 impl AutomaticRule {
     /// All rules, in the order of listings.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::EarlyLoss,
         Self::TimeoutLoss,
         Self::Fence,
@@ -14,6 +14,7 @@ impl AutomaticRule {
         Self::Hang,
         Self::IdleGpus,
         Self::ClosedPort,
+        Self::Inactive,
     ];
 
     /// Its name in `muster automation`.
@@ -29,6 +30,7 @@ impl AutomaticRule {
             Self::Hang => "hang",
             Self::IdleGpus => "idle-gpus",
             Self::ClosedPort => "closed-port",
+            Self::Inactive => "inactive",
         }
     }
 

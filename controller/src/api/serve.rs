@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use muster_channel::Share;
-use muster_proto::wire::request;
+use muster_proto::wire::{WaitJob, request, wait_job};
 use tokio::time::Instant;
 
 use super::ApiServer;
@@ -27,6 +27,12 @@ pub(super) struct ApiRequest {
 
 impl ApiServer {
     pub(super) async fn serve(&self, mut caller: Caller, request: ApiRequest) -> Result<ApiReply, Refusal> {
+        // A command that a limit of requests refuses is alive all the same.
+        if let request::Body::WaitJob(wait) = &request.body
+            && wait.until() == wait_job::Until::Keepalive
+        {
+            self.note_keepalive(&caller, wait);
+        }
         let place = self.enter(&mut caller, &request).await?;
         let kind = Kind::of(&request.body);
         tracing::debug!(target: "flag::AuditRPCs", kind = kind.name(), caller.uid, peer.address = caller.address, "AuditRPCs");
@@ -41,6 +47,15 @@ impl ApiServer {
         match result {
             Err(Refusal::Redirect(_)) => Err(self.redirect().await),
             result => result,
+        }
+    }
+
+    /// Only the owner of a job can have it watched. Otherwise one keepalive of a stranger would end it.
+    fn note_keepalive(&self, caller: &Caller, wait: &WaitJob) {
+        let Some(member) = self.controller.member() else { return };
+        let owner = member.local.read(|cluster| cluster.jobs.get(wait.sluid).map(|job| job.spec().identity.uid));
+        if member.leads() && owner == Some(caller.uid) {
+            member.keepalives.add(wait.sluid, Duration::from_millis(wait.patience_ms.into()));
         }
     }
 

@@ -16,6 +16,10 @@ const QUIET_MAX: Duration = Duration::from_secs(5);
 
 impl Call<'_> {
     pub(super) async fn wait_job(&self, request: WaitJob) -> ApiResult {
+        if request.until() == wait_job::Until::Keepalive {
+            self.require_leader()?;
+            return Ok(reply::Body::JobNow(JobNow::default()));
+        }
         self.member.local.replica.read_index().await?;
         if views::is_hidden_job(self.member, self.caller, request.sluid, request.job_id) {
             return Ok(reply::Body::JobNow(JobNow {

@@ -16,7 +16,7 @@ use crate::request::{Caller, Visibility};
 use crate::services::buffers::KnownPools;
 use crate::services::filter_memory::FilterMemory;
 use crate::services::worker_pool::WorkerPool;
-use crate::state::{ChangeJournal, Freshness, JobWaiters, LocalReplica};
+use crate::state::{ChangeJournal, Freshness, JobWaiters, Keepalives, LocalReplica};
 
 /// While a request waits for a leader, it checks so often whether the old one is back.
 const LOOK_FOR_LEADER: Duration = Duration::from_millis(200);
@@ -29,6 +29,7 @@ pub(crate) struct ReplicaContext {
     /// The last term in which this leader has made sure that its state is current.
     pub(crate) current_term: AtomicU64,
     pub(crate) waiters: JobWaiters,
+    pub(crate) keepalives: Keepalives,
     pub(crate) proposer: Proposer,
     pub(crate) greetings: Greetings,
     pace: Pace,
@@ -53,6 +54,7 @@ impl ReplicaContext {
             freshness: Arc::default(),
             current_term: AtomicU64::default(),
             waiters: JobWaiters::default(),
+            keepalives: Keepalives::default(),
             proposer,
             greetings: Greetings::default(),
             pace: Pace::default(),

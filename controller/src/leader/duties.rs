@@ -12,9 +12,9 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, job_log, key_samples, liveness,
-    membership, moves, old_history, outbox, ports, readings, reservation_programs, retention, schedule, silence,
-    standby, state_check, summon, time, timers, work,
+    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, inactive, job_log, key_samples,
+    liveness, membership, moves, old_history, outbox, ports, readings, reservation_programs, retention, schedule,
+    silence, standby, state_check, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -110,6 +110,7 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(hangs::run(term.clone()));
     duties.spawn(moves::run(term.clone()));
     duties.spawn(idle_gpus::run(term.clone()));
+    duties.spawn(inactive::run(term.clone()));
     duties.spawn(key_samples::run(term.clone()));
     duties.spawn(ports::run(term.clone()));
     duties.spawn(summon::run(term.clone()));

@@ -20,6 +20,7 @@ mod hand_config;
 mod hand_over_backoff;
 mod hangs;
 mod idle_gpus;
+mod inactive;
 mod job_log;
 mod key_samples;
 mod late_nodes;

@@ -189,6 +189,12 @@ fn short_name(host: &str) -> &str {
 }
 
 impl Config {
+    /// `InactiveLimit`. `None`: it is 0 or `UNLIMITED`.
+    pub fn inactive_limit(&self) -> Option<std::time::Duration> {
+        let is_set = (1..u32::from(u16::MAX)).contains(&self.inactive_limit_s);
+        is_set.then(|| std::time::Duration::from_secs(self.inactive_limit_s.into()))
+    }
+
     /// The node of this name.
     pub fn node(&self, name: &str) -> Option<&NodeConf> {
         self.nodes.get(self.node_index(name)? as usize)

@@ -153,6 +153,7 @@ const ALL: &[LateSetting] = &[
     key("max_powered_nodes", 12, |config| config.slurmctld_parameters.contains_key("max_powered_nodes")).at_once(),
     key("PowerAction", 12, |config| !config.power.actions.is_empty()),
     key("allow_user_triggers", 12, |config| config.slurmctld_parameters.contains_key("allow_user_triggers")),
+    key("InactiveLimit", 12, |config| config.inactive_limit().is_some()),
     key("UsePss", 12, |config| is_listed(config, "JobAcctGatherParams", "usepss")).at_once(),
     key("NoShared", 12, |config| is_listed(config, "JobAcctGatherParams", "noshared")).at_once(),
     key("SignalChildrenProcesses", 12, |config| {

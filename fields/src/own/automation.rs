@@ -115,6 +115,7 @@ pub fn sentence(decision: &Decision) -> String {
         AutomaticRule::Move => format!("job {job} {was} moved off {node} (FAIL: {detail})"),
         AutomaticRule::Hang => format!("job {job} {was} ended (no progress for {lasted_s} s)"),
         AutomaticRule::IdleGpus => format!("job {job} {was} cancelled (GPUs idle for {lasted_s} s)"),
+        AutomaticRule::Inactive => format!("job {job} {was} ended (its salloc or srun was silent for {lasted_s} s)"),
         AutomaticRule::ClosedPort => format!("{node} {was} drained (its port is unreachable: {detail})"),
         AutomaticRule::Unspecified => format!("an action of a newer version {was} taken"),
     };
@@ -172,6 +173,7 @@ fn action(rule: AutomaticRule) -> &'static str {
         AutomaticRule::Move => "moves a job off a node in the state FAIL, for quick restarts",
         AutomaticRule::Hang => "ends a job without progress, for --hang-timeout",
         AutomaticRule::IdleGpus => "cancels a job whose GPUs are idle, with muster_idle_gpu_end",
+        AutomaticRule::Inactive => "ends a job whose salloc or srun is lost, for InactiveLimit",
         AutomaticRule::ClosedPort => "drains a node whose SlurmdPort cannot be reached",
         AutomaticRule::Unspecified => "",
     }

@@ -193,6 +193,7 @@ impl Cluster {
             Body::RecordReadings(command) => outcome_of(self.record_readings(command)),
             Body::RecordNodeHealth(command) => outcome_of(self.record_node_health(command)),
             Body::RecordGpuHealth(command) => outcome_of(self.record_gpu_health(command)),
+            Body::EndInactiveJob(command) => outcome_of(self.end_inactive_job(command)),
             Body::EndHungJob(command) => outcome_of(self.end_hung_job(command)),
             Body::SetAutomation(command) => outcome_of(self.set_automation(origin, command)),
             Body::RecordRestraint(command) => outcome_of(self.record_restraint(command)),

@@ -173,6 +173,7 @@ features! {
     AwaitedEpilog = 12, "A job that has ended stays COMPLETING while `EpilogSlurmctld` runs, and its dependent jobs wait.";
     ExpeditedHold = 12, "With `--requeue=expedite`, a job is held after a bad exit of its own, and `scontrol requeue` has no delay.";
     UserTriggers = 12, "`allow_user_triggers` acts.";
+    InactiveLimit = 12, "`InactiveLimit` acts.";
 }
 
 impl Feature {

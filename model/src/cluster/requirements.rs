@@ -57,6 +57,7 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         Body::ActOnIdleGpus(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::JobProfiles.level()),
         Body::SetAutomation(_) => (CommandSource::Client, AdminLevel::Operator, Feature::AutomaticActions.level()),
         Body::RecordRestraint(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::AutomaticActions.level()),
+        Body::EndInactiveJob(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::InactiveLimit.level()),
         Body::ThawAttempt(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::FrozenSteps.level()),
         Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::ProofOfDeath.level()),
         Body::BeginStageIn(_) | Body::FinishBufferCall(_) => {

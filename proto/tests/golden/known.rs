@@ -28,7 +28,7 @@ known! {
         Device GresFound PlacementOptions StepSizing
         CreateJoinToken EnrollHost JoinTokenRow RevokeJoinToken
         EnterAuthorityStage RecordControllerKey RestoreTrust RevokeHost RevokedKey Trust
-        AutomationRow Decision DrainCause RecordRestraint SetAutomation Suspicion ThawAttempt
+        AutomationRow Decision DrainCause RecordRestraint SetAutomation Suspicion EndInactiveJob ThawAttempt
         AdvancePower Power
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         AdoptAttempts Adoption AdoptionRow ArrayTask EndAdoption NodeAttempt NodeStep

@@ -128,7 +128,7 @@ async fn allocate(
         reporter.error("signals cannot be waited for");
         return 1;
     };
-    let granted = match obtain(&reach.client, job, further, &client, &mut signals, reporter).await {
+    let granted = match obtain(site, &reach.client, job, further, &client, &mut signals, reporter).await {
         Ok(granted) => granted,
         Err(denied) => return denied.0,
     };

@@ -177,8 +177,9 @@ impl HetRun<'_> {
         let x11 = X11Forwarding::plan(&drafts, srun.site).map_err(refuse)?;
         block_on(async {
             let mut signals = srun.signals(&drafts[0])?;
-            let first =
-                obtain(client, job, components, &wishes, &mut signals, reporter).await.map_err(|denied| denied.0)?;
+            let first = obtain(srun.site, client, job, components, &wishes, &mut signals, reporter)
+                .await
+                .map_err(|denied| denied.0)?;
             let jobs = het::own_components(client, &first, reporter).await?;
             x11.start(&srun.reach, &jobs, reporter).await?;
             for step in &mut steps {

@@ -183,7 +183,7 @@ async fn own_allocation(
     let x11 = X11Forwarding::plan(std::slice::from_ref(&draft), site).map_err(|bad| report(&bad, reporter))?;
     let job = draft.into_job(here, site, job_command(command)).map_err(|bad| report(&bad, reporter))?;
     let granted =
-        obtain(&reach.client, job, Vec::new(), &client, signals, reporter).await.map_err(|denied| denied.0)?;
+        obtain(site, &reach.client, job, Vec::new(), &client, signals, reporter).await.map_err(|denied| denied.0)?;
     x11.start(reach, std::slice::from_ref(&granted), reporter).await?;
     Ok(granted)
 }

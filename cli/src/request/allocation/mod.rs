@@ -2,6 +2,7 @@
 //! a job, share it.
 
 mod granted;
+mod keepalive;
 mod obtain;
 mod prolog;
 mod revoke;

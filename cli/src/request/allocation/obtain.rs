@@ -9,9 +9,9 @@ use muster_proto::durable::{CancelJobs, JobSpec, JobTarget};
 use muster_proto::wire::{JobNow, Submit, Submitted, WaitJob, reply, request, wait_job};
 use tokio::time::Instant;
 
-use super::Granted;
 use super::prolog::report_failed_prolog;
-use crate::connect::{Client, Refusal, Reporter, refusal, submission_failed, unexpected};
+use super::{Granted, keepalive};
+use crate::connect::{Client, Refusal, Reporter, Site, refusal, submission_failed, unexpected};
 use crate::request::{ClientSide, Signals, filter};
 
 /// A job that starts within this time is not spoken of as waiting.
@@ -38,6 +38,7 @@ struct Waiting<'a> {
 
 /// Submits, and waits until the job runs. Signals cancel it. `components`: further ones of a heterogeneous job.
 pub(crate) async fn obtain(
+    site: &Site,
     client: &Client,
     job: JobSpec,
     components: Vec<JobSpec>,
@@ -54,6 +55,9 @@ pub(crate) async fn obtain(
             return Err(Denied(refusal.report(reporter, &submission_failed(reporter.program, &refusal.text))));
         }
     };
+    if !wishes.no_shell {
+        keepalive::start(site, submitted.sluid, reporter);
+    }
     if !submitted.message.is_empty() {
         reporter.info(submitted.message.trim_end());
     }

@@ -88,7 +88,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("HealthCheckProgram", Text, ""),
     acted("HealthCheckTimeout", Number(U16), "60"),
     inert("HttpParserType", Plugin("http_parser", &["libhttp_parser", "llhttp_parser"]), ""),
-    inert("InactiveLimit", Number(U16), "0"),
+    acted("InactiveLimit", Number(U16), "0"),
     acted("InteractiveStepOptions", Text, "--interactive --preserve-env --pty $SHELL"),
     acted("JobAcctGatherFrequency", List, "30"),
     acted_words("JobAcctGatherParams", Options(words::JOB_ACCT_GATHER), "", &["DisableGPUAcct", "NoShared", "OverMemoryKill", "UsePss", "no_file_cache"]),

@@ -51,7 +51,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("BurstBufferType=*", Differs("jobs get no such burst buffers")),
     ("GpuFreqDef", Differs("the frequencies of GPUs are not changed")),
     ("TaskPluginParam=SlurmdSpecOverride", Differs("the cgroup of the node daemon sets nothing aside: use `CpuSpecList` and `MemSpecLimit`")),
-    ("InactiveLimit", Differs("an allocation whose `salloc` is lost stays until its time limit")),
     ("JobCompType=*", Differs("no records are sent there")),
     ("JobSubmitPlugins=*", Differs("this plugin does not see the jobs")),
     ("LicenseParameters", Differs("licenses are counted in the default way")),

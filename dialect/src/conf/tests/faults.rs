@@ -163,7 +163,6 @@ fn what_the_scheduler_does_not_know_is_named_and_not_ignored() {
     // (line, whether it would keep something out)
     for (line, is_guard) in [
         ("SchedulerParameters=defer", false),
-        ("InactiveLimit=30", false),
         ("NamespaceType=namespace/tmpfs", true),
         ("NamespaceType=namespace/linux", true),
     ] {

@@ -141,6 +141,7 @@ impl Cluster {
             | Body::RecordReadings(_)
             | Body::RecordControllerKey(_)
             | Body::EndHungJob(_)
+            | Body::EndInactiveJob(_)
             | Body::ActOnIdleGpus(_)
             | Body::AdvanceFeed(_)
             | Body::BeginStageIn(_)

@@ -300,3 +300,17 @@ fn a_script_that_began_while_there_was_no_leader_has_run_since_then() {
         assert_eq!(starts, [placed_ms + after_ms; 2]);
     }
 }
+
+#[test]
+fn inactive_limit_ends_only_an_allocation_that_was_silent_for_so_long() {
+    for (limit, spec, ends) in
+        [("60", salloc(1), true), ("61", salloc(1), false), ("0", salloc(1), false), ("60", batch(), false)]
+    {
+        let mut scene = Scene::up_with(&format!("{CONF}InactiveLimit={limit}"));
+        scene.raise_level();
+        let sluid = scene.run(spec, &[(0, 1)]);
+        scene.lead(Body::EndInactiveJob(muster_proto::durable::EndInactiveJob { sluid, silent_ms: 60_000 }));
+        assert_eq!(scene.job(sluid).running_attempt().is_none(), ends, "{limit}");
+        assert_eq!(scene.job(sluid).reason() == Reason::InactiveLimit, ends);
+    }
+}

@@ -12,6 +12,7 @@ pub(crate) mod filtered;
 mod het;
 pub(crate) mod hold;
 mod idle_gpus;
+mod inactive;
 mod notify;
 mod recovery;
 mod requeue;

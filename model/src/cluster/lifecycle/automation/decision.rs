@@ -78,8 +78,11 @@ impl Cluster {
             | AutomaticRule::Hang
             | AutomaticRule::IdleGpus
             | AutomaticRule::ClosedPort => self.max_fences().max(ALIKE_MIN),
-            // Slurm has these two rules without such a bound, and sites rely on that.
-            AutomaticRule::TimeoutLoss | AutomaticRule::PrologEpilog | AutomaticRule::Unspecified => u32::MAX,
+            // Slurm has these rules without such a bound, and sites rely on that.
+            AutomaticRule::TimeoutLoss
+            | AutomaticRule::Inactive
+            | AutomaticRule::PrologEpilog
+            | AutomaticRule::Unspecified => u32::MAX,
         }
     }
 
