@@ -33,6 +33,7 @@ mod tests;
 mod time_limit;
 mod timing;
 mod tuning;
+mod update_keys;
 
 pub use array::{array_spec, ranges};
 pub use cancel::with_conditions;

@@ -7,9 +7,9 @@ use muster_dialect::options::{Opt, Table};
 
 use super::field::{ALLOC, BATCH, RUN, RequestField};
 use super::json_form::JsonForm;
-use super::{gres, labels, of_command, placement, refused, resources, running, timing, tuning};
+use super::{gres, labels, of_command, placement, refused, resources, running, timing, tuning, update_keys};
 
-const SUBJECTS: [&[RequestField]; 9] = [
+const SUBJECTS: [&[RequestField]; 10] = [
     labels::FIELDS,
     timing::FIELDS,
     placement::FIELDS,
@@ -17,6 +17,7 @@ const SUBJECTS: [&[RequestField]; 9] = [
     gres::FIELDS,
     running::FIELDS,
     tuning::FIELDS,
+    update_keys::FIELDS,
     of_command::FIELDS,
     refused::FIELDS,
 ];

@@ -157,3 +157,36 @@ fn a_whole_node_that_grows_stays_whole() {
     schedule(&mut scene);
     assert!(scene.job(other).live_attempt().is_none());
 }
+
+/// A cluster of the newest level with these further settings.
+fn newest(settings: &str) -> Scene {
+    let mut scene = Scene::up_with(&format!("{settings}\n{CONF}"));
+    scene.raise_level();
+    scene
+}
+
+/// Sends an update of one field. Returns the number of its error, or 0.
+fn set(scene: &mut Scene, user: u32, sluid: u64, field: JobField, value: impl FnOnce(&mut JobSpec)) -> u32 {
+    let update = UpdateJob::of(JobTarget { sluid, ..Default::default() }).with(field, value);
+    match scene.client(user, Body::UpdateJob(update)) {
+        Outcome::Done(answer) | Outcome::Rejected(answer) => answer.error,
+        other => panic!("{other:?}"),
+    }
+}
+
+const DENIED: u32 = errno::ESLURM_ACCESS_DENIED.code;
+
+#[test]
+fn the_site_bounds_an_update_of_specialized_cores_and_of_the_wait_for_switches() {
+    for (settings, cores) in [("AllowSpecResourcesUsage=yes", 1), ("", 0)] {
+        let mut scene = newest(settings);
+        let sluid = scene.submit(small());
+        for (user, error) in [(ALICE, DENIED), (0, 0)] {
+            assert_eq!(set(&mut scene, user, sluid, JobField::CoreSpec, |it| it.request.core_spec = 1), error);
+        }
+        set(&mut scene, ALICE, sluid, JobField::SwitchWait, |it| it.request.options_mut().switch_wait_s = 900);
+        set(&mut scene, ALICE, sluid, JobField::Switches, |it| it.request.options_mut().switches = 2);
+        let request = scene.job(sluid).request();
+        assert_eq!((request.core_spec, request.options().switches, request.options().switch_wait_s), (cores, 2, 300));
+    }
+}

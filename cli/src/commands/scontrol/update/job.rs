@@ -15,13 +15,19 @@ use crate::connect::{Reach, block_on, now_ms, user_id, zone};
 
 pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
     let by_id = pairs.iter().any(|pair| matches!(pair.key.as_str(), "jobid" | "job"));
-    let conditions: &[&[&str]] = if by_id { &[&["jobid", "job"]] } else { &[&["jobname", "name"], &["userid"]] };
+    let conditions: &[&[&str]] =
+        if by_id { &[&["jobid", "job"], &["userid"]] } else { &[&["jobname", "name"], &["userid"]] };
     if let Err(code) = conditions.iter().try_for_each(|keys| check_selector(control, pairs, keys)) {
         return code;
     }
     let selectors = conditions.concat();
     let (selection, changes): (Vec<_>, Vec<_>) = pairs.iter().partition(|pair| selectors.contains(&pair.key.as_str()));
     let (mut update, mut end_ms) = (UpdateJob::default(), None);
+    let owner = match owner(&selection) {
+        Ok(owner) => owner,
+        Err(why) => return control.fail(&why),
+    };
+    let mut refusal = None;
     for pair in changes {
         if pair.sign().is_some() && !is_time_limit(pair) {
             return control.fail(&format!("scontrol: error: Option {} does not accept [+|-]= syntax", pair.word));
@@ -33,11 +39,12 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
             Set::Invalid if abbreviation::matches("SiteF[actor]", &pair.key) && pair.value.parse::<i64>().is_ok() => {
                 return control.fail("scontrol: error: SiteFactor value out of range (+/- 2147483645). Value ignored");
             }
-            Set::Invalid => return control.fail(&format!("Invalid input: {}\nRequest aborted", pair.word)),
+            Set::Invalid => return control.fail(&invalid_value(pair)),
+            Set::Refused(error) => refusal = Some(error),
             Set::Unknown => return unsupported(control, pair),
         }
     }
-    if update.fields.is_empty() && end_ms.is_none() {
+    if update.fields.is_empty() && end_ms.is_none() && refusal.is_none() {
         return control.fail("No changes specified");
     }
     let reach = match control.reach() {
@@ -45,29 +52,59 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
         Err(code) => return code,
     };
     let one = |id: &jobid::JobSpec| {
+        if let Some(error) = &refusal {
+            return control.fail(&format!("{error} for job {}", id.job));
+        }
         let update = UpdateJob { target: Some(target(id)), ..update.clone() };
-        block_on(send(control, &reach, update, end_ms))
+        block_on(send(control, &reach, update, end_ms, owner))
             .map_or_else(|why| control.fail(&format!("{why} for job {}", id.job)), |()| 0)
     };
-    selected(&reach, &selection).map_or_else(|why| control.fail(&why), |ids| ids.iter().map(one).max().unwrap_or(0))
+    selected(&reach, &selection, owner)
+        .map_or_else(|why| control.fail(&why), |ids| ids.iter().map(one).max().unwrap_or(0))
+}
+
+/// The uid of `UserID=`. `Err`: a text for the user.
+fn owner(selection: &[&Pair]) -> Result<Option<u32>, String> {
+    let Some(pair) = selection.iter().find(|pair| pair.key == "userid") else { return Ok(None) };
+    user_id(&pair.value).map(Some).map_err(|_| format!("Invalid UserID: {}\nRequest aborted", pair.value))
+}
+
+fn invalid_value(pair: &Pair) -> String {
+    let name = match pair.key.as_str() {
+        "corespec" => "CoreSpec",
+        "threadspec" => "ThreadSpec",
+        "wait-for-switch" => "wait-for-switch",
+        "delayboot" => return "scontrol: error: Invalid DelayBoot value".to_owned(),
+        _ => return format!("Invalid input: {}\nRequest aborted", pair.word),
+    };
+    format!("scontrol: error: Invalid {name} value: {}", pair.value)
 }
 
 /// The jobs to change. `Err`: a text for the user.
-fn selected(reach: &Reach, selection: &[&Pair]) -> Result<Vec<jobid::JobSpec>, String> {
+fn selected(reach: &Reach, selection: &[&Pair], owner: Option<u32>) -> Result<Vec<jobid::JobSpec>, String> {
     let value = |keys: &[&str]| selection.iter().find(|pair| keys.contains(&pair.key.as_str())).map(|pair| &pair.value);
     if let Some(ids) = value(&["jobid", "job"]) {
         return job_ids(ids).ok_or_else(|| format!("Invalid job id specified for job {ids}"));
     }
-    let user =
-        value(&["userid"]).map(|user| user_id(user).map_err(|_| format!("Invalid UserID: {user}"))).transpose()?;
     let name = value(&["jobname", "name"]).map_or("", String::as_str);
-    let ids = ids_by_name(reach, name, user)?;
+    let ids = ids_by_name(reach, name, owner)?;
     if ids.is_empty() { Err(format!("scontrol: error: No jobs with name '{name}'")) } else { Ok(ids) }
 }
 
 /// `end_ms`: `EndTime=`, which becomes a time limit.
-async fn send(control: &Control, reach: &Reach, mut update: UpdateJob, end_ms: Option<u64>) -> Result<(), String> {
+async fn send(
+    control: &Control,
+    reach: &Reach,
+    mut update: UpdateJob,
+    end_ms: Option<u64>,
+    owner: Option<u32>,
+) -> Result<(), String> {
     let target = update.target.clone().unwrap_or_default();
+    if let Some(uid) = owner
+        && first_job(reach, &target).await?.spec.identity.uid != uid
+    {
+        return Err(errno::ESLURM_USER_ID_MISSING.to_string());
+    }
     if let Some(end_ms) = end_ms {
         let limit_s = first_job(reach, &target).await?.limit_until(end_ms).map_err(|error| error.to_string())?;
         update.set(JobField::TimeLimit, |spec| spec.timing.time_limit_s = Some(limit_s));
@@ -97,6 +134,8 @@ enum Set {
     /// In ms since the epoch.
     EndTime(u64),
     Invalid,
+    /// The answer of Slurm for every job, at a site without federations and burst buffers.
+    Refused(SlurmError),
     Unknown,
 }
 
@@ -107,6 +146,8 @@ fn set(update: &mut UpdateJob, pair: &Pair) -> Set {
     match by_key(&pair.key) {
         Some(field) => field.change(update, &input).map_or(Set::Invalid, |()| Set::Done),
         None if abbreviation::matches("En[dTime]", &pair.key) => input.instant_ms().map_or(Set::Invalid, Set::EndTime),
+        None if pair.key == "burstbuffer" => Set::Refused(errno::ESLURM_NOT_SUPPORTED),
+        None if matches!(pair.key.as_str(), "clusters" | "clusterfeatures") => Set::Refused(errno::SLURM_ERROR),
         None => Set::Unknown,
     }
 }

@@ -125,6 +125,7 @@ fn pairs(words: &[String]) -> Result<Vec<Pair>, String> {
             None if word.eq_ignore_ascii_case("resetaccruetime") => (word.as_str(), String::new()),
             None => match words.next_if(|next| !next.contains('=')) {
                 Some(value) => (word.as_str(), value.clone()),
+                None if word.eq_ignore_ascii_case("nice") => (word.as_str(), String::new()),
                 None => return Err(word.clone()),
             },
         };

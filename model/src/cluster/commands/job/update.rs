@@ -18,12 +18,15 @@ use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::loads::owner_of;
-use crate::policy::Denial;
+use crate::inventory::InventoryPartition;
+use crate::policy::{Denial, site_defaults};
 use crate::resources::{JobClass, UNLIMITED};
 
 /// With these fields a coordinator could read and write files as the job's user. The name may be part of a path (`%x`).
 const PERSONAL: [JobField; 5] =
     [JobField::Name, JobField::WorkDir, JobField::StdIn, JobField::StdOut, JobField::StdErr];
+/// `AllowSpecResourcesUsage` and `max_switch_wait` hold for these fields as at a submit.
+const BOUNDED_BY_SITE: [JobField; 3] = [JobField::CoreSpec, JobField::Switches, JobField::SwitchWait];
 
 impl Cluster {
     pub(crate) fn update_job(&mut self, origin: &Origin, command: &UpdateJob) -> CommandResult {
@@ -104,7 +107,16 @@ impl Cluster {
         let mut spec = job.spec().clone();
         changes.apply(&mut spec);
         forget_lists(&mut spec, changes);
+        if BOUNDED_BY_SITE.into_iter().any(|field| changes.has(field))
+            && let Some((config, first)) = self.config().zip(self.first_partition_of(&spec))
+        {
+            site_defaults::apply(&mut spec.request, &config.conf, &first.rules, &self.borrow_inventory().layout);
+        }
         self.take_license_list(&mut spec).map(|()| spec)
+    }
+
+    pub(super) fn first_partition_of(&self, spec: &JobSpec) -> Option<&InventoryPartition> {
+        self.borrow_inventory().partitions.get(spec.policy.partitions.split(',').next()?)
     }
 
     /// Checks the new values as far as they do not depend on a record, and resolves their names: once for all records.

@@ -79,6 +79,11 @@ const RULES: &[FieldRule] = rules! {
     Features until Started: request.features;
     Prefer until Started: ;
     SegmentSize until Started: ;
+    CoreSpec by admin until Started: ;
+    DelayBoot until Finished: timing.delay_boot_s;
+    Switches until Finished: ;
+    SwitchWait until Finished: ;
+    McsLabel until Started: mcs_label;
     Licenses until Started: request.licenses;
     Reboot by admin until Started: reboot;
     Sharing until Started: request.sharing;
@@ -161,6 +166,16 @@ impl<'a> Changes<'a> {
         request.ntasks = if tasks_follow && !request.ntasks_set { usual_tasks(request) } else { request.ntasks.max(1) };
         if self.has(JobField::Prefer) {
             request.options_mut().prefer.clone_from(&self.spec.request.options().prefer);
+        }
+        if self.has(JobField::CoreSpec) {
+            request.set_spec_cores(self.spec.request.spec_cores());
+            request.options_mut().thread_spec = self.spec.request.options().thread_spec;
+        }
+        if self.has(JobField::Switches) {
+            request.options_mut().switches = self.spec.request.options().switches;
+        }
+        if self.has(JobField::SwitchWait) {
+            request.options_mut().switch_wait_s = self.spec.request.options().switch_wait_s;
         }
         if self.has(JobField::SegmentSize) {
             request.options_mut().segment_size = self.spec.segment_size();
