@@ -174,6 +174,7 @@ features! {
     ExpeditedHold = 12, "With `--requeue=expedite`, a job is held after a bad exit of its own, and `scontrol requeue` has no delay.";
     UserTriggers = 12, "`allow_user_triggers` acts.";
     InactiveLimit = 12, "`InactiveLimit` acts.";
+    OwnerExtendsWaiting = 12, "The owner can raise the time limit of a waiting job up to `MaxTime`, and lower `Nice` down to 0.";
 }
 
 impl Feature {

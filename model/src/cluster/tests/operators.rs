@@ -40,7 +40,7 @@ fn others_jobs_are_not_touched() {
 }
 
 #[test]
-fn users_may_only_lower_a_time_limit() {
+fn below_level_12_users_may_only_lower_a_time_limit() {
     let mut scene = Scene::up();
     let mut spec = batch();
     spec.timing.time_limit_s = Some(600);

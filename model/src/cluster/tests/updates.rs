@@ -190,3 +190,20 @@ fn the_site_bounds_an_update_of_specialized_cores_and_of_the_wait_for_switches()
         assert_eq!((request.core_spec, request.options().switches, request.options().switch_wait_s), (cores, 2, 300));
     }
 }
+
+#[test]
+fn an_owner_extends_only_a_waiting_job_and_only_up_to_max_time() {
+    let mut scene = newest("");
+    let spec = changed(small(), |it| (it.timing.time_limit_s, it.policy.nice) = (Some(600), 10));
+    let running = scene.run(spec.clone(), &[(0, 1)]);
+    let waiting = scene.submit(changed(spec, |it| it.policy.partitions = "short".into()));
+    for field in [JobField::TimeLimit, JobField::TimeLimitMore] {
+        for (sluid, seconds, error) in [(waiting, 900, 0), (waiting, 1_860, DENIED), (running, 900, DENIED)] {
+            assert_eq!(set(&mut scene, ALICE, sluid, field, |it| it.timing.time_limit_s = Some(seconds)), error);
+        }
+    }
+    assert_eq!(scene.job(waiting).time_limit_s(), Some(1_800));
+    for (nice, error) in [(0, 0), (-1, DENIED)] {
+        assert_eq!(set(&mut scene, ALICE, waiting, JobField::Nice, |it| it.policy.nice = nice), error);
+    }
+}

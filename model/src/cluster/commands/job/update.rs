@@ -13,6 +13,7 @@ use super::filtered::{filter_message, is_privileged};
 use super::update_fields::{Changes, Until};
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::target::SomeOf;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -59,7 +60,8 @@ impl Cluster {
                 let why = "components cannot share nodes: set ReqNodeList for one component";
                 return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
             }
-            if changes.are_for_admins() && !is_privileged(origin, command.filtered.as_ref()) {
+            let adds_too_much = changes.has(JobField::TimeLimitMore) && !self.owner_may_extend(&job, changes);
+            if (changes.are_for_admins() || adds_too_much) && !is_privileged(origin, command.filtered.as_ref()) {
                 return Err(errno::ESLURM_ACCESS_DENIED.into());
             }
             if !is_admin(origin) {
@@ -183,14 +185,15 @@ impl Cluster {
     fn check_rights(&self, origin: &Origin, changes: &Changes<'_>, job: &Job) -> Result<(), Refusal> {
         let (old, new) = (job.spec(), changes.spec);
         let limit = |spec: &JobSpec| spec.timing.time_limit_s.unwrap_or(UNLIMITED);
+        let least_nice = if self.has(Feature::OwnerExtendsWaiting) { old.policy.nice.min(0) } else { old.policy.nice };
         let hold = job.row.hold();
         let raises = changes.priority().filter(|priority| *priority != 0);
         let releases = changes.hold() == Some(false) || raises.is_some();
         let coordinates_new = || self.accounting.is_coordinator(&origin.user_name, &new.policy.account.to_lowercase());
         if old.identity.uid != origin.uid && changes.has(JobField::Account) && !coordinates_new()
             || old.identity.uid != origin.uid && PERSONAL.into_iter().any(|field| changes.has(field))
-            || changes.has(JobField::TimeLimit) && limit(new) > limit(old)
-            || changes.has(JobField::Nice) && new.policy.nice < old.policy.nice
+            || changes.has(JobField::TimeLimit) && limit(new) > limit(old) && !self.owner_may_extend(job, changes)
+            || changes.has(JobField::Nice) && new.policy.nice < least_nice
             || releases && hold == HoldKind::Admin
         {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
@@ -200,6 +203,18 @@ impl Cluster {
             Some(priority) if priority > self.compared_priority(job) => Err(errno::ESLURM_ACCESS_DENIED.into()),
             _ => Ok(()),
         }
+    }
+
+    /// Whether the job waits, and one of its partitions allows the new time limit.
+    fn owner_may_extend(&self, job: &Job, changes: &Changes<'_>) -> bool {
+        if !self.has(Feature::OwnerExtendsWaiting) || self.state_for_commands(job) != JobState::Pending {
+            return false;
+        }
+        let mut spec = job.spec().clone();
+        changes.apply(&mut spec);
+        let limit_s = spec.timing.time_limit_s.unwrap_or(UNLIMITED);
+        let mut partitions = spec.policy.partitions.split(',').filter_map(|name| self.partitions.get(name));
+        spec.request.any_time_limit || partitions.any(|it| limit_s <= it.max_time_s.unwrap_or(UNLIMITED))
     }
 
     /// Account, QOS, partitions and reservations must fit together, whichever of them changes.

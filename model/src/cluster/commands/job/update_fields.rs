@@ -52,7 +52,7 @@ const RULES: &[FieldRule] = rules! {
     Hold until Finished: ;
     UserHold until Finished: ;
     TimeLimit until Finished: timing.time_limit_s, timing.limit_is_default;
-    TimeLimitMore by admin until Finished: ;
+    TimeLimitMore until Finished: ;
     TimeLimitLess until Finished: ;
     TimeMin until Finished: timing.time_min_s;
     Begin until Started: timing.begin_ms;
