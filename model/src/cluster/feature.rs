@@ -175,6 +175,7 @@ features! {
     UserTriggers = 12, "`allow_user_triggers` acts.";
     InactiveLimit = 12, "`InactiveLimit` acts.";
     OwnerExtendsWaiting = 12, "The owner can raise the time limit of a waiting job up to `MaxTime`, and lower `Nice` down to 0.";
+    CpusBesideTasks = 12, "`NumCPUs=` keeps the tasks of a job and their size, if the CPUs fit on its nodes.";
 }
 
 impl Feature {

@@ -207,3 +207,22 @@ fn an_owner_extends_only_a_waiting_job_and_only_up_to_max_time() {
         assert_eq!(set(&mut scene, ALICE, waiting, JobField::Nice, |it| it.policy.nice = nice), error);
     }
 }
+
+#[test]
+fn more_cpus_keep_the_tasks_as_long_as_they_fit_on_the_node() {
+    for (counts, cpus_per_task) in [(&[3][..], 1), (&[4, 2][..], 1), (&[8][..], 4)] {
+        let mut scene = newest("");
+        let sluid = scene.submit(changed(small(), |it| {
+            (it.request.ntasks, it.request.ntasks_set, it.request.max_nodes) = (2, true, 0);
+        }));
+        for cpus in counts.iter().copied() {
+            let update = UpdateJob::of(JobTarget { sluid, ..Default::default() }).with(JobField::Cpus, |_| ());
+            scene.client(ALICE, Body::UpdateJob(UpdateJob { cpus, ..update }));
+        }
+        schedule(&mut scene);
+        let job = scene.job(sluid);
+        assert!(job.live_attempt().is_some());
+        assert_eq!(job.tres(&scene.cluster.inventory()).cpus, u64::from(counts[counts.len() - 1]));
+        assert_eq!((job.request().ntasks, job.request().cpus_per_task), (2, cpus_per_task));
+    }
+}

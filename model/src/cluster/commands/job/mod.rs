@@ -25,4 +25,5 @@ pub(crate) mod submit;
 mod suspend;
 mod top;
 pub(crate) mod update;
+mod update_cpus;
 mod update_fields;

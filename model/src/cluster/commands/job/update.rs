@@ -108,6 +108,7 @@ impl Cluster {
     fn changed_spec(&self, job: &Job, changes: &Changes<'_>) -> Result<JobSpec, Refusal> {
         let mut spec = job.spec().clone();
         changes.apply(&mut spec);
+        self.change_cpus(&mut spec, changes);
         forget_lists(&mut spec, changes);
         if BOUNDED_BY_SITE.into_iter().any(|field| changes.has(field))
             && let Some((config, first)) = self.config().zip(self.first_partition_of(&spec))
@@ -146,6 +147,7 @@ impl Cluster {
         let job = command.target.as_ref().and_then(|target| self.jobs.find(target.sluid, target.job_id, None));
         let mut spec = job.map(|job| job.spec().clone()).unwrap_or_default();
         changes.apply(&mut spec);
+        self.change_cpus(&mut spec, &changes);
         spec.dependency = new.dependency.take().filter(|_| changes.has(JobField::Dependency));
         self.resolve_dependency(&mut spec)?;
         self.check_job_bounds(&spec)?;

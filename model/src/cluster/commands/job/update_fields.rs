@@ -101,7 +101,7 @@ pub(super) struct Changes<'a> {
     /// Has the new values.
     pub(super) spec: &'a JobSpec,
     /// `NumCPUs=`
-    cpus: u32,
+    pub(super) cpus: u32,
 }
 
 impl<'a> Changes<'a> {
@@ -181,9 +181,6 @@ impl<'a> Changes<'a> {
             request.options_mut().segment_size = self.spec.segment_size();
             spec.tuning.get_or_insert_default().segment_size = self.spec.segment_size();
         }
-        if self.has(JobField::Cpus) {
-            set_cpus(request, self.cpus);
-        }
         spec.timing.time_limit_s = spec.timing.time_limit_s.map(|limit_s| self.moved_limit_s(limit_s));
     }
 
@@ -197,17 +194,6 @@ impl<'a> Changes<'a> {
 /// The tasks of a job without `--ntasks`.
 fn usual_tasks(request: &Request) -> u32 {
     request.min_nodes.saturating_mul(request.ntasks_per_node.max(1))
-}
-
-/// A request counts CPUs by its tasks. These keep their number, unless they would have less than one CPU each, or the
-/// user has left it open.
-fn set_cpus(request: &mut Request, cpus: u32) {
-    if request.ntasks_set || request.ntasks_per_node != 0 || request.cpus_per_task > 1 {
-        request.ntasks = request.ntasks.min(cpus);
-        request.cpus_per_task = cpus.div_ceil(request.ntasks);
-    } else {
-        request.ntasks = cpus;
-    }
 }
 
 #[cfg(test)]
