@@ -176,6 +176,7 @@ features! {
     InactiveLimit = 12, "`InactiveLimit` acts.";
     OwnerExtendsWaiting = 12, "The owner can raise the time limit of a waiting job up to `MaxTime`, and lower `Nice` down to 0.";
     CpusBesideTasks = 12, "`NumCPUs=` keeps the tasks of a job and their size, if the CPUs fit on its nodes.";
+    LimitFollowsPartition = 12, "A job without a time limit of its own gets the `MaxTime` of the partition to which it is moved.";
 }
 
 impl Feature {

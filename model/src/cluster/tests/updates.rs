@@ -226,3 +226,13 @@ fn more_cpus_keep_the_tasks_as_long_as_they_fit_on_the_node() {
         assert_eq!((job.request().ntasks, job.request().cpus_per_task), (2, cpus_per_task));
     }
 }
+
+#[test]
+fn only_a_job_without_a_time_limit_of_its_own_gets_that_of_its_new_partition() {
+    let mut scene = newest("");
+    for (own, after) in [(None, 1_800), (Some(7_200), 7_200)] {
+        let sluid = scene.submit(changed(small(), |it| it.timing.time_limit_s = own));
+        set(&mut scene, ALICE, sluid, JobField::Partitions, |it| it.policy.partitions = "short".into());
+        assert_eq!(scene.job(sluid).time_limit_s(), Some(after));
+    }
+}

@@ -109,6 +109,9 @@ impl Cluster {
         let mut spec = job.spec().clone();
         changes.apply(&mut spec);
         self.change_cpus(&mut spec, changes);
+        if changes.has(JobField::Partitions) && !changes.has(JobField::TimeLimit) {
+            self.follow_max_time(job.spec(), &mut spec);
+        }
         forget_lists(&mut spec, changes);
         if BOUNDED_BY_SITE.into_iter().any(|field| changes.has(field))
             && let Some((config, first)) = self.config().zip(self.first_partition_of(&spec))
@@ -116,6 +119,18 @@ impl Cluster {
             site_defaults::apply(&mut spec.request, &config.conf, &first.rules, &self.borrow_inventory().layout);
         }
         self.take_license_list(&mut spec).map(|()| spec)
+    }
+
+    /// A job whose time limit is only the `MaxTime` of its partition gets that of its new one.
+    fn follow_max_time(&self, old: &JobSpec, new: &mut JobSpec) {
+        if !self.has(Feature::LimitFollowsPartition) || !old.defaults.is_some_and(|it| it.time_limit) {
+            return;
+        }
+        let max_time_s =
+            |spec: &JobSpec| self.first_partition_of(spec).map(|it| it.rules.max_time_s.unwrap_or(UNLIMITED));
+        if new.timing.time_limit_s == max_time_s(old) {
+            new.timing.time_limit_s = max_time_s(new);
+        }
     }
 
     pub(super) fn first_partition_of(&self, spec: &JobSpec) -> Option<&InventoryPartition> {
