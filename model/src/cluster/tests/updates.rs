@@ -3,7 +3,10 @@
 
 use muster_dialect::errno;
 use muster_dialect::state::Reason;
-use muster_proto::durable::{JobField, JobSpec, JobTarget, Sharing, UpdateJob, UpdatePartition, command::Body};
+use muster_proto::durable::{
+    Dependency, DependencyTerm, JobField, JobSpec, JobTarget, Sharing, UpdateJob, UpdatePartition, command::Body,
+    dependency_term,
+};
 
 use crate::cluster::testing::*;
 use crate::cluster::*;
@@ -235,4 +238,16 @@ fn only_a_job_without_a_time_limit_of_its_own_gets_that_of_its_new_partition() {
         set(&mut scene, ALICE, sluid, JobField::Partitions, |it| it.policy.partitions = "short".into());
         assert_eq!(scene.job(sluid).time_limit_s(), Some(after));
     }
+}
+
+#[test]
+fn a_held_job_keeps_its_new_singleton_and_starts_after_its_release() {
+    let mut scene = newest("");
+    let sluid = scene.submit(changed(small(), |it| it.policy.hold = true));
+    let terms = vec![DependencyTerm { kind: dependency_term::Kind::Singleton.into(), ..Default::default() }];
+    set(&mut scene, ALICE, sluid, JobField::Dependency, |it| it.dependency = Some(Dependency { terms, any: false }));
+    assert!(scene.job(sluid).spec().dependency.is_some());
+    set(&mut scene, ALICE, sluid, JobField::Hold, |it| it.policy.hold = false);
+    schedule(&mut scene);
+    assert!(scene.job(sluid).live_attempt().is_some());
 }

@@ -6,6 +6,7 @@ use muster_dialect::errno;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{
     Answer, Defaults, HoldKind, JobField, JobRow, JobSpec, JobTarget, Origin, Timing, UpdateJob, command::Body,
+    dependency_term,
 };
 
 use super::alternatives::forget_lists;
@@ -279,13 +280,22 @@ impl Cluster {
         }
         self.change_hold(origin, changes, sluid);
         self.split_corresponding(sluid, None);
-        if waits || is_timed_anew {
+        if (waits || is_timed_anew) && !self.is_held_singleton(sluid) {
             self.refresh_dependency(sluid);
         }
         if has_new_constraint || (changes.until() != Until::Purged && !job.state().is_finished()) {
             self.events.push(Event::ScheduleAgain);
         }
         Ok(())
+    }
+
+    /// Another job of the same name may start during the hold, so this dependency is not decided yet.
+    fn is_held_singleton(&self, sluid: u64) -> bool {
+        let Some(job) = self.jobs.get(sluid) else { return false };
+        let Some(dependency) = &job.spec().dependency else { return false };
+        self.has(Feature::SingletonOfHeldJob)
+            && job.is_held()
+            && dependency.terms.iter().all(|term| term.kind() == dependency_term::Kind::Singleton)
     }
 }
 
