@@ -121,16 +121,16 @@ fn key(wanted: &NodeOrder) -> Key {
             (sluid, attempt, 9, step.into(), time_limit_s.into())
         }
         // The node counts from its own start, so the key has no time.
-        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended, hang_timeout_s } => {
+        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended, hang_timeout_s, mem_mib } => {
             let limits = u64::from(hang_timeout_s) << 32 | u64::from(time_limit_s);
-            limit_key(sluid, attempt, limits, grace_s, suspended)
+            limit_key(sluid, attempt, limits, grace_s, suspended, mem_mib)
         }
     }
 }
 
 /// `limits` has the time limit in its lower half, and `--hang-timeout` in its upper one.
-fn limit_key(sluid: u64, attempt: u32, limits: u64, grace_s: u32, suspended: bool) -> Key {
-    (sluid, attempt, LIMIT, limits, u64::from(grace_s) << 1 | u64::from(suspended))
+fn limit_key(sluid: u64, attempt: u32, limits: u64, grace_s: u32, suspended: bool, mem_mib: u64) -> Key {
+    (sluid, attempt, LIMIT, limits, mem_mib << 33 | u64::from(grace_s) << 1 | u64::from(suspended))
 }
 
 /// Whether `key` is the time limit of an attempt for which orders are still wanted.
@@ -164,7 +164,8 @@ fn serve(term: &Term, sent: &mut BTreeMap<u32, SentOrders>, shared: &mut SharedF
         // The order to hold contains the time limit too.
         let limit = match (&wanted, &draft.body) {
             (NodeOrder::PrepareAttempt { sluid, attempt }, order::Body::PrepareAttempt(prepare)) => {
-                Some(limit_key(*sluid, *attempt, prepare.time_limit_s.into(), prepare.grace_s, false))
+                let mem_mib = prepare.allocation.as_ref().map_or(0, |share| share.mem_mib);
+                Some(limit_key(*sluid, *attempt, prepare.time_limit_s.into(), prepare.grace_s, false, mem_mib))
             }
             _ => None,
         };
@@ -290,7 +291,7 @@ mod tests {
     fn a_time_limit_that_returns_to_its_earlier_value_is_sent_again() {
         let mut sent = BTreeMap::new();
         let order = || SentOrder { again_at: None, pause: REPEAT_FIRST };
-        let (long, short) = (limit_key(7, 1, 3_600, 0, false), limit_key(7, 1, 1_800, 0, false));
+        let (long, short) = (limit_key(7, 1, 3_600, 0, false, 0), limit_key(7, 1, 1_800, 0, false, 0));
         for limit in [long, short] {
             assert!(is_due(sent.get(&limit), Instant::now()));
             remember(&mut sent, limit, order());

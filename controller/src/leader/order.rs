@@ -95,8 +95,8 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
             let end = EndAttempt { cause: cause.into(), kill_wait_s, wait_status, derived_exit, notice };
             Some(plain(sluid, attempt, order::Body::EndAttempt(end)))
         }
-        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended, hang_timeout_s } => {
-            let update = UpdateAttempt { time_limit_s, grace_s, suspended, hang_timeout_s };
+        NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended, hang_timeout_s, mem_mib } => {
+            let update = UpdateAttempt { time_limit_s, grace_s, suspended, hang_timeout_s, mem_mib };
             Some(plain(sluid, attempt, order::Body::UpdateAttempt(update)))
         }
     }

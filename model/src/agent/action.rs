@@ -54,6 +54,13 @@ pub enum Action {
         /// Whether they are stopped.
         suspended: bool,
     },
+    /// Lower the memory limit of the step's job. Repeating it changes nothing.
+    LowerMemory {
+        /// Which step.
+        step: StepKey,
+        /// What the job has on this node from now on.
+        mem_mib: u64,
+    },
     /// The supervisor prints Slurm's notice, sends SIGCONT and SIGTERM, and SIGKILL after `kill_wait_s`.
     EndStep {
         /// Which step.

@@ -274,7 +274,20 @@ impl Agent {
             out.push(self.journal_attempt(key));
         }
         self.set_suspended(key, limit.suspended, now, out);
+        self.lower_memory(key, limit.mem_mib, out);
         Ok(())
+    }
+
+    /// Needs no record: the leader repeats the order in each session, and later steps are launched with the new value.
+    fn lower_memory(&self, key: AttemptKey, mem_mib: u64, out: &mut Vec<Action>) {
+        let Some(row) = self.attempts.get(&key) else { return };
+        let Some(facts) = row.prepare.as_ref().and_then(|prepare| prepare.facts.as_ref()) else { return };
+        if !(1..facts.node_mem_mib).contains(&mem_mib) {
+            return;
+        }
+        for live in row.steps.iter().filter(|step| step.exit.is_none()) {
+            out.push(Action::LowerMemory { step: step_key(key, live.step), mem_mib });
+        }
     }
 
     fn on_step_limit(

@@ -133,7 +133,7 @@ impl Host {
                 }
                 Action::Signal { .. } | Action::Suspend { .. } | Action::EndStep { .. } | Action::Kill { .. } => {}
                 Action::AskWitnesses { .. } | Action::RunHelpers(_) => {}
-                Action::Thaw { .. } | Action::Frozen { .. } => {}
+                Action::LowerMemory { .. } | Action::Thaw { .. } | Action::Frozen { .. } => {}
                 Action::Clean { .. } | Action::Notify { .. } | Action::Reboot { .. } | Action::Refuse { .. } => {}
                 Action::KeepLease { .. } | Action::LeaseOver { .. } | Action::RegisterAgain => {}
             }

@@ -292,6 +292,7 @@ fn a_suspension_stops_the_time_limit_and_outlasts_a_restart() {
             grace_s: 0,
             suspended,
             hang_timeout_s: 0,
+            mem_mib: 0,
         }))
     };
     let told = |suspended| [Action::Suspend { step: STEP, suspended }];

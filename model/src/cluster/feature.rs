@@ -178,6 +178,7 @@ features! {
     CpusBesideTasks = 12, "`NumCPUs=` keeps the tasks of a job and their size, if the CPUs fit on its nodes.";
     LimitFollowsPartition = 12, "A job without a time limit of its own gets the `MaxTime` of the partition to which it is moved.";
     SingletonOfHeldJob = 12, "An update of a held job does not use up its `singleton`.";
+    RunningResources = 12, "`scontrol update` changes the licenses of a running job, and lowers its memory.";
 }
 
 impl Feature {

@@ -112,7 +112,7 @@ impl CgroupRules {
         cpus.iter().collect()
     }
 
-    fn with_memory(&self, allocated_mib: u64) -> Group {
+    pub(super) fn with_memory(&self, allocated_mib: u64) -> Group {
         // `RealMemory` is 1 if it is not configured, which says nothing about the host.
         let node_mib = if self.node_mib > 1 { self.node_mib } else { crate::host::memory_mib() };
         let limits = self.constrains.then(|| memory_limits(&self.conf, allocated_mib, node_mib));

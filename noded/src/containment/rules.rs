@@ -18,7 +18,7 @@ use crate::host::topology;
 use crate::step_protocol::confinement::{
     Affinity, Confinement, MemoryMeasure, NiceRule, PmixSettings, Processor, Runtime,
 };
-use crate::step_protocol::messages::Launch;
+use crate::step_protocol::messages::{Launch, LowerMemory};
 
 /// Seconds between two samples if `OverMemoryKill` is set and the site takes none otherwise. Slurm's default.
 const SAMPLE_DEFAULT_S: u32 = 30;
@@ -175,6 +175,13 @@ impl ConfinementRules {
         };
         let sample_s = self.sample_s(launch.sample_s, launch.task_options().sample_s);
         Launch { confinement: Some(Box::new(confinement)), sample_s, ..launch }
+    }
+
+    /// The limits of a job that has so much memory on this node.
+    pub(crate) fn job_memory(&self, mem_mib: u64) -> LowerMemory {
+        let group = self.cgroups.as_ref().map(|rules| rules.with_memory(mem_mib)).unwrap_or_default();
+        let sampled_limit_bytes = mem_mib.saturating_mul(1 << 20);
+        LowerMemory { sampled_limit_bytes, memory_bytes: group.memory_bytes, swap_bytes: group.swap_bytes }
     }
 
     /// Completes the launch file of an extern step. Logins get all that the job has on this node.

@@ -194,6 +194,7 @@ impl Effects {
             }
             Action::Notify { step, text } => self.steps.notify(step, text),
             Action::Suspend { step, suspended } => self.steps.suspend(step, suspended),
+            Action::LowerMemory { step, mem_mib } => self.steps.lower_memory(step, mem_mib),
             Action::Kill { step } => self.steps.kill(step),
             Action::VerifyEmpty { attempt } => self.steps.verify_empty(attempt),
             Action::RunEpilog { attempt, prepare } => self.steps.epilog(attempt, *prepare),

@@ -145,6 +145,14 @@ fn to_step() -> Vec<Sample> {
         sample("End", Body::End(end)),
         sample("Kill", Body::Kill(true)),
         sample("Suspend", Body::Suspend(true)),
+        sample(
+            "LowerMemory",
+            Body::LowerMemory(super::messages::LowerMemory {
+                sampled_limit_bytes: 1,
+                memory_bytes: Some(2),
+                swap_bytes: Some(3),
+            }),
+        ),
         sample("Attach", Body::Attach(attach)),
         sample("Tasks", Body::Tasks(tasks)),
         sample("Measure", Body::Measure(true)),

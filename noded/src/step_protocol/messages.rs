@@ -135,7 +135,7 @@ impl Launch {
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ToStep {
     /// The content.
-    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200, 220, 460, 11000, 12600")]
+    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200, 220, 460, 11000, 12600, 12650")]
     pub body: Option<to_step::Body>,
 }
 
@@ -185,7 +185,24 @@ pub mod to_step {
         /// srun may be cut off or frozen, so the time for its return begins again.
         #[prost(bool, tag = "12600")]
         AwaitSrun(bool),
+        /// The job has less memory from now on.
+        #[prost(message, tag = "12650")]
+        LowerMemory(super::LowerMemory),
     }
+}
+
+/// The new memory limits of a job.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, prost::Message)]
+pub struct LowerMemory {
+    /// For a step that has `OverMemoryKill`.
+    #[prost(uint64, tag = "1")]
+    pub sampled_limit_bytes: u64,
+    /// For the cgroup of the job, without swap.
+    #[prost(uint64, optional, tag = "2")]
+    pub memory_bytes: Option<u64>,
+    /// In addition to `memory_bytes`.
+    #[prost(uint64, optional, tag = "3")]
+    pub swap_bytes: Option<u64>,
 }
 
 /// A signal for tasks.

@@ -102,6 +102,7 @@ async fn watch(state: &Rc<StepState>, mut reader: Reader, writer: Writer) {
         match frame.body {
             Some(to_step::Body::Signal(signal)) => state.signal(signal.signal as i32, signal.batch_only),
             Some(to_step::Body::Suspend(suspended)) => state.suspend(suspended),
+            Some(to_step::Body::LowerMemory(limits)) => state.lower_memory(limits),
             Some(to_step::Body::Notify(text)) => state.pass_on_notice(&text),
             Some(to_step::Body::End(end)) => state.end(end),
             Some(to_step::Body::Kill(_)) => state.kill(),

@@ -232,6 +232,11 @@ impl Steps for Supervisors {
         self.order(step, to_step::Body::Suspend(suspended));
     }
 
+    fn lower_memory(&self, step: StepKey, mem_mib: u64) {
+        let limits = self.context.settings().confinement.job_memory(mem_mib);
+        self.order(step, to_step::Body::LowerMemory(limits));
+    }
+
     fn end(&self, step: StepKey, how: Ending) {
         let Ending { cause, kill_wait_s, whole, at_once } = how;
         self.order(step, to_step::Body::End(End { cause: cause as i32, kill_wait_s, whole, at_once }));

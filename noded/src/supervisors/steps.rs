@@ -78,6 +78,8 @@ pub trait Steps: Send + Sync + 'static {
     fn notify(&self, _step: StepKey, _text: String) {}
     /// Stops all processes of a step, or lets them continue.
     fn suspend(&self, step: StepKey, suspended: bool);
+    /// Lowers the memory limit of the step's job. Simulated nodes have none.
+    fn lower_memory(&self, _step: StepKey, _mem_mib: u64) {}
     /// Sends the notice, SIGCONT and SIGTERM now, and SIGKILL after `kill_wait_s`.
     fn end(&self, step: StepKey, how: Ending);
     /// Sends SIGKILL to everything of the step.

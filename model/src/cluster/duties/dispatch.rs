@@ -111,6 +111,8 @@ pub enum NodeOrder {
         suspended: bool,
         /// `--hang-timeout`, seconds; 0: none.
         hang_timeout_s: u32,
+        /// Memory of the job on this node; 0: not counted.
+        mem_mib: u64,
     },
 }
 
@@ -170,6 +172,7 @@ fn orders_of(cluster: &Cluster, job: &Job, attempt: &Attempt, part: &AttemptNode
             for (position, step) in job.steps().on_node(part.node) {
                 orders_of_step(sluid, number, position, step, list);
             }
+            let share = cluster.nodes.get(part.node).and_then(|node| node.allocations.get(&sluid));
             list.push(NodeOrder::UpdateAttempt {
                 sluid,
                 attempt: number,
@@ -177,6 +180,7 @@ fn orders_of(cluster: &Cluster, job: &Job, attempt: &Attempt, part: &AttemptNode
                 grace_s: cluster.grace_s(job),
                 suspended: is_suspended(attempt),
                 hang_timeout_s: job.spec().hang_timeout_s,
+                mem_mib: share.map_or(0, |share| share.mem_mib),
             });
         }
         // The job has given the node back.

@@ -177,7 +177,8 @@ impl Cluster {
         }
     }
 
-    fn update_allocation_on(&mut self, sluid: u64, index: u32) {
+    /// Lets a node take over what job `sluid` has there now.
+    pub(crate) fn update_allocation_on(&mut self, sluid: u64, index: u32) {
         self.recount_watts(sluid, index);
         let attempt = self.jobs.get(sluid).and_then(|job| job.live_attempt());
         let allocation = attempt.and_then(|attempt| {

@@ -251,3 +251,35 @@ fn a_held_job_keeps_its_new_singleton_and_starts_after_its_release() {
     schedule(&mut scene);
     assert!(scene.job(sluid).live_attempt().is_some());
 }
+
+#[test]
+fn an_operator_gives_a_running_job_only_licenses_that_are_free() {
+    let mut scene = newest("");
+    let spec = changed(small(), |it| it.request.licenses = "matlab".into());
+    let [one, other] = [0, 1].map(|node| scene.run(spec.clone(), &[(node, 1)]));
+    let taken = errno::ESLURM_LICENSES_UNAVAILABLE.code;
+    let cases = [(ALICE, one, "", DENIED), (0, one, "matlab:2", taken), (0, other, "", 0), (0, one, "matlab:2", 0)];
+    for (user, sluid, list, error) in cases {
+        assert_eq!(set(&mut scene, user, sluid, JobField::Licenses, |it| it.request.licenses = list.into()), error);
+    }
+    assert_eq!(scene.cluster.jobs.licenses_used()["matlab"], 2);
+}
+
+#[test]
+fn the_memory_of_a_running_job_only_becomes_less_and_only_with_an_extern_step() {
+    let invalid = errno::ESLURM_INVALID_TASK_MEMORY.code;
+    for (settings, mib, error, after) in [
+        ("PrologFlags=Contain", 60, 0, 60),
+        ("PrologFlags=Contain", 100, invalid, 100),
+        ("PrologFlags=Contain", 0, invalid, 100),
+        ("", 60, errno::ESLURM_EXTERN_ONLY.code, 100),
+    ] {
+        let mut scene = newest(settings);
+        let sluid = scene.run(small(), &[(0, 1)]);
+        assert_eq!(
+            set(&mut scene, ALICE, sluid, JobField::Memory, |it| it.request.mem_per_node_mib = Some(mib)),
+            error
+        );
+        assert_eq!(scene.cluster.nodes.get(0).unwrap().allocated_mem_mib(), after);
+    }
+}

@@ -30,6 +30,24 @@ impl Cgroups {
         devices::deny(&self.of_task(hierarchy, local), hierarchy.is_unified, files)
     }
 
+    /// Lowers the limit of the job's group, which is the outermost one that has a limit.
+    pub(crate) fn lower_job_memory(&self, bytes: u64, swap_bytes: Option<u64>) -> io::Result<()> {
+        let Some(hierarchy) = self.with(MEMORY) else { return Ok(()) };
+        let Some(depth) = self.groups.iter().position(|group| group.memory_bytes.is_some()) else { return Ok(()) };
+        let mut job = PathBuf::from(&hierarchy.base);
+        job.extend(self.groups[..=depth].iter().map(|group| &group.name));
+        let (file, swap_file, swap_bytes) = if hierarchy.is_unified {
+            ("memory.max", "memory.swap.max", swap_bytes)
+        } else {
+            ("memory.limit_in_bytes", "memory.memsw.limit_in_bytes", swap_bytes.map(|swap| swap.saturating_add(bytes)))
+        };
+        if read(&job, file).parse().is_ok_and(|old: u64| old <= bytes) {
+            return Ok(());
+        }
+        write(&job, file, bytes)?;
+        limit_swap(&job, swap_file, swap_bytes)
+    }
+
     fn create_groups(&self, hierarchy: &Hierarchy) -> io::Result<()> {
         let mut path = PathBuf::from(&hierarchy.base);
         for group in &self.groups {

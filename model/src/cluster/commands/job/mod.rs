@@ -27,3 +27,4 @@ mod top;
 pub(crate) mod update;
 mod update_cpus;
 mod update_fields;
+mod update_running;

@@ -55,7 +55,11 @@ impl Cluster {
             if targets.len() == 1 && rest.is_none() && job.state() == JobState::Running && changes.are_a_resize() {
                 return self.shrink(&job, changes);
             }
-            check_state(changes, self.state_for_commands(&job))?;
+            if self.changes_running_resources(&job, changes) {
+                self.check_running_resources(origin, &job, changes)?;
+            } else {
+                check_state(changes, self.state_for_commands(&job))?;
+            }
             let names_nodes = changes.has(JobField::RequiredNodes) && !changes.spec.request.required_nodes.is_empty();
             if names_nodes && job.is_het() && (targets.len() > 1 || rest.is_some()) {
                 let why = "components cannot share nodes: set ReqNodeList for one component";
@@ -260,6 +264,9 @@ impl Cluster {
         let may_move = changes.has(JobField::Extra) && job.state() == JobState::Pending;
         if may_move {
             self.take_extra_constraint(&mut spec)?;
+        }
+        if self.changes_running_resources(&job, changes) {
+            self.change_running_resources(&job, changes, &spec.request.licenses)?;
         }
         let has_new_constraint = may_move && self.has_extra_constraints();
         spec.defaults.iter_mut().for_each(|defaults| forget_defaults(defaults, changes));

@@ -147,6 +147,12 @@ impl<'a> Changes<'a> {
         self.has(JobField::ArrayThrottle).then(|| self.spec.array.as_ref().map_or(0, |array| array.max_running))
     }
 
+    /// Whether they name licenses or memory, and nothing else that is fixed at the start.
+    pub(super) fn are_of_running_resources(&self) -> bool {
+        let mut fixed = self.rules.iter().filter(|rule| rule.until == Until::Started);
+        self.until() == Until::Started && fixed.all(|rule| [JobField::Licenses, JobField::Memory].contains(&rule.field))
+    }
+
     /// Whether they only say which nodes the job has, or how many.
     pub(super) fn are_a_resize(&self) -> bool {
         let fields = [JobField::MinNodes, JobField::MaxNodes, JobField::RequiredNodes];
