@@ -1,7 +1,7 @@
 //! The words of `scontrol create reservation` and `scontrol update reservation`.
 
 use muster_dialect::job_conditions::is_blank;
-use muster_dialect::time::{TimeLimit, parse_seconds};
+use muster_dialect::time::{TimeLimit, UNLIMITED_S, parse_seconds};
 use muster_dialect::tres::TresName;
 use muster_proto::durable::{NameListChange, PutReservation, ReservationFlag, WantedDevices, name_list_change::How};
 
@@ -33,7 +33,7 @@ const KEYS: [&str; 20] = [
 /// Keys of Slurm without an effect here.
 const KEYS_NOT_BUILT: [&str; 3] = ["burstbuffer", "maxstartdelay", "watts"];
 /// Flags of Slurm without an effect here.
-const FLAGS_NOT_BUILT: [&str; 2] = ["FIRST_CORES", "FORCE_START"];
+const FLAGS_NOT_BUILT: [&str; 1] = ["FIRST_CORES"];
 
 /// What is wrong with the words of the user.
 pub enum Wrong {
@@ -73,8 +73,16 @@ pub fn read(words: &[String], mut put: PutReservation, instant: ReadTime) -> Res
     Ok(put)
 }
 
-/// Refuses a new reservation that lacks its time, its resources or its users.
-pub fn check_complete(put: PutReservation) -> Result<PutReservation, Wrong> {
+/// Refuses a new reservation that lacks its time, its resources or its users. `Duration=0` means no end.
+pub fn check_complete(mut put: PutReservation) -> Result<PutReservation, Wrong> {
+    use ReservationFlag::{Daily, ForceStart, Hourly, Weekday, Weekend, Weekly};
+    let has_flag = |flag: ReservationFlag| put.add_flags.contains(&flag.into());
+    if has_flag(ForceStart) && ![Hourly, Daily, Weekday, Weekend, Weekly].into_iter().any(has_flag) {
+        return Err(Wrong::Text("FORCE_START flag requires a reoccuring reservation. No reservation created.".into()));
+    }
+    if put.duration_s == Some(0) {
+        put.duration_s = Some(UNLIMITED_S);
+    }
     let has_nodes = put.nodes.is_some()
         || put.devices.is_some()
         || put.node_counts.iter().chain(&put.core_counts).any(|count| *count != 0);
@@ -245,7 +253,8 @@ fn flag(name: &str) -> Result<ReservationFlag, Wrong> {
         name => name,
     };
     let known = (1..).map_while(|number| ReservationFlag::try_from(number).ok());
-    let found = known.into_iter().find(|flag| !name.is_empty() && flag_word(*flag).starts_with(name));
+    let found =
+        known.chain([ReservationFlag::ForceStart]).find(|flag| !name.is_empty() && flag_word(*flag).starts_with(name));
     let text = || format!("Error parsing flags {}.  No reservation created.", name.to_ascii_lowercase());
     found.ok_or_else(|| Wrong::Text(text()))
 }

@@ -556,3 +556,13 @@ fn a_reservation_lets_in_the_jobs_of_its_qos_and_partitions() {
     scene.reserve(PutReservation { qos: list("Normal", true), ..update("resv_1") });
     assert_eq!(scene.refusal(in_partitions("short")), denied);
 }
+
+#[test]
+fn force_start_lets_a_repeating_reservation_begin_in_the_past_unless_it_is_over() {
+    let past = |seconds| PutReservation { start_ms: Some(1_000), duration_s: Some(seconds), ..on("r", "n1") };
+    let mut scene = up();
+    assert!(scene.put(flagged(past(3_600), &[Flag::Daily])).is_err());
+    assert!(scene.put(flagged(past(60), &[Flag::Daily, Flag::ForceStart])).is_err());
+    scene.reserve(flagged(past(3_600), &[Flag::Daily, Flag::ForceStart]));
+    assert_eq!(scene.flags("r"), [Flag::Daily, Flag::SpecNodes, Flag::ForceStart]);
+}

@@ -82,7 +82,8 @@ impl Cluster {
             if !command.create && !floats && row.start_ms <= now {
                 return Err(errno::ESLURM_RSV_ALREADY_STARTED.into());
             }
-            if start_ms.saturating_add(PAST_MS_MAX) < now {
+            let is_forced = command.create && has_flag(row, Flag::ForceStart) && repetition(row).is_some();
+            if start_ms.saturating_add(PAST_MS_MAX) < now && !is_forced {
                 return Err(errno::ESLURM_INVALID_TIME_VALUE.into());
             }
             row.start_ms = if floats { start_ms.saturating_sub(now) } else { start_ms };
