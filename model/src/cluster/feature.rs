@@ -179,6 +179,7 @@ features! {
     LimitFollowsPartition = 12, "A job without a time limit of its own gets the `MaxTime` of the partition to which it is moved.";
     SingletonOfHeldJob = 12, "An update of a held job does not use up its `singleton`.";
     RunningResources = 12, "`scontrol update` changes the licenses of a running job, and lowers its memory.";
+    NamedNodesReserved = 12, "A new reservation with `Nodes=` and `NodeCnt=` gets the named nodes.";
 }
 
 impl Feature {

@@ -566,3 +566,12 @@ fn force_start_lets_a_repeating_reservation_begin_in_the_past_unless_it_is_over(
     scene.reserve(flagged(past(3_600), &[Flag::Daily, Flag::ForceStart]));
     assert_eq!(scene.flags("r"), [Flag::Daily, Flag::SpecNodes, Flag::ForceStart]);
 }
+
+#[test]
+fn named_nodes_override_the_count_of_a_new_reservation_if_they_are_free() {
+    let mut scene = up();
+    scene.reserve(PutReservation { node_counts: vec![1], ..on("all", "n[1-2]") });
+    scene.reserve(PutReservation { node_counts: vec![1], ..on("some", "n[2-4]") });
+    assert_eq!(scene.parts("all"), [(1, 0), (2, 0)]);
+    assert_eq!(scene.parts("some"), [(3, 0)]);
+}

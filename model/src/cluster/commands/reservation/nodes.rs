@@ -59,7 +59,9 @@ impl Cluster {
             return Ok(());
         }
         row.nodes = match command.nodes.as_deref() {
-            Some(names) if !names.is_empty() && command.node_counts.is_empty() => {
+            Some(names)
+                if !names.is_empty() && (command.node_counts.is_empty() || self.takes_all_named(row, command)) =>
+            {
                 self.named_nodes(row, names, &command.core_counts)?
             }
             // Licenses alone need ANY_NODES.
@@ -77,6 +79,15 @@ impl Cluster {
             }
         };
         if row.nodes.is_empty() { Err(errno::ESLURM_INVALID_NODE_COUNT.into()) } else { Ok(()) }
+    }
+
+    /// As in Slurm, `Nodes=` of a new reservation overrides `NodeCnt=`. The count holds where the list cannot be had.
+    fn takes_all_named(&self, row: &ReservationRow, command: &PutReservation) -> bool {
+        self.has(Feature::NamedNodesReserved)
+            && command.create
+            && !has_flag(row, Flag::Replace)
+            && !has_flag(row, Flag::ReplaceDown)
+            && self.named_nodes(&mut row.clone(), command.nodes(), &command.core_counts).is_ok()
     }
 
     pub(super) fn nodes_of(&self, hosts: &str) -> Result<BTreeSet<u32>, Refusal> {
