@@ -180,6 +180,8 @@ features! {
     SingletonOfHeldJob = 12, "An update of a held job does not use up its `singleton`.";
     RunningResources = 12, "`scontrol update` changes the licenses of a running job, and lowers its memory.";
     NamedNodesReserved = 12, "A new reservation with `Nodes=` and `NodeCnt=` gets the named nodes.";
+    ReservedFeatureCounts = 12, "`Features=` of a reservation can have counts, such as `fast*2`.";
+    SubstitutesInBlocks = 12, "A reservation replaces a node by one of its own blocks first.";
 }
 
 impl Feature {

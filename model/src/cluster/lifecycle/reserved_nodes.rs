@@ -6,9 +6,11 @@ use std::sync::Arc;
 use muster_dialect::errno::{self, SlurmError};
 use muster_proto::durable::{NodeAllocation, ReservationFlag as Flag, ReservationRow, ReservedNode};
 
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::is_ending;
 use crate::cluster::tables::node::Node;
+use crate::placement::constraint::Constraint;
 use crate::placement::features::Features;
 use crate::policy::reservation::{Reservation, has_flag, repetition, window};
 use crate::resources::{BitSet, GresKind, devices_in};
@@ -20,22 +22,36 @@ const HOUR_MS: u64 = 3_600_000;
 impl Cluster {
     /// The number of nodes that the reservation could have, and the free cores of each that it may have.
     pub(crate) fn candidates(&self, row: &ReservationRow) -> Result<(usize, BTreeMap<u32, u32>), SlurmError> {
-        let features = Features::parse(&row.features).map_err(|_| errno::ESLURM_INVALID_FEATURE)?;
+        let constraint = self.reserved_features(row)?;
         let partition = self.partitions.get(&row.partition).ok_or(errno::ESLURM_INVALID_PARTITION_NAME)?;
-        let has_features = |node: &&Arc<Node>| {
-            let active: Vec<String> = node.active_features().split(',').map(str::to_owned).collect();
-            features.matches(&active)
-        };
+        let has_features = |node: &&Arc<Node>| self.has_active_features(node.index(), &constraint.each);
         let nodes = partition.nodes.iter().filter_map(|index| self.nodes.get(*index)).filter(has_features);
         let is_known =
-            |name: &&str| self.nodes.iter().any(|node| node.active_features().split(',').any(|it| it == *name));
-        if !features.names().iter().all(is_known) {
+            |name: &str| self.nodes.iter().any(|node| node.active_features().split(',').any(|it| it == name));
+        if !constraint.names().all(is_known) {
             return Err(errno::ESLURM_INVALID_FEATURE);
         }
         let (nodes, rivals): (Vec<_>, _) = (nodes.collect(), self.rivals(row));
         let usable = nodes.iter().filter(|node| node.is_usable());
         let free = usable.map(|node| (node.index(), self.cores_left(row, &rivals, node).unwrap_or(0)));
         Ok((nodes.len(), free.filter(|(_, cores)| *cores != 0).collect()))
+    }
+
+    /// `Features=` of a reservation, which has no alternatives in square brackets.
+    pub(crate) fn reserved_features(&self, row: &ReservationRow) -> Result<Constraint, SlurmError> {
+        let constraint = Constraint::parse(&row.features).ok_or(errno::ESLURM_INVALID_FEATURE)?;
+        let counts_are_allowed = constraint.counts.is_empty() || self.has(Feature::ReservedFeatureCounts);
+        if counts_are_allowed && constraint.alternatives.is_empty() {
+            Ok(constraint)
+        } else {
+            Err(errno::ESLURM_INVALID_FEATURE)
+        }
+    }
+
+    pub(crate) fn has_active_features(&self, index: u32, features: &Features) -> bool {
+        let Some(node) = self.nodes.get(index) else { return false };
+        let active: Vec<String> = node.active_features().split(',').map(str::to_owned).collect();
+        features.matches(&active)
     }
 
     /// Whether these parts of nodes are free for the reservation.
@@ -147,13 +163,38 @@ impl Cluster {
                 .get(*index)
                 .is_some_and(|node| node.allocations.is_empty() && node.total_for_jobs().cores == *cores)
         };
-        let mut spare = free.into_iter().filter(is_idle).map(|(index, _)| index).filter(|index| !own.contains(index));
+        let idle = free.into_iter().filter(is_idle).map(|(index, _)| index);
+        let mut idle: Vec<u32> = idle.filter(|index| !own.contains(index)).collect();
+        self.sort_by_blocks(&mut idle, row);
+        // A substitute has the same counted features as the node that it replaces.
+        let counts = self.reserved_features(row).ok()?.counts;
+        let kind = |index: u32| Vec::from_iter(counts.iter().map(|(it, _)| self.has_active_features(index, it)));
+        let mut spare: BTreeMap<Vec<bool>, Vec<u32>> = BTreeMap::new();
+        for index in idle.into_iter().rev() {
+            spare.entry(kind(index)).or_default().push(index);
+        }
         let mut nodes = row.nodes.clone();
         for part in nodes.iter_mut().filter(|part| !serves(part)) {
-            part.node = spare.next().unwrap_or(part.node);
+            part.node = spare.get_mut(&kind(part.node)).and_then(Vec::pop).unwrap_or(part.node);
         }
         nodes.sort_unstable_by_key(|part| part.node);
         (nodes != row.nodes).then_some(nodes)
+    }
+
+    /// Puts nodes of the reservation's own blocks first, and then those in the smallest larger block around its first one.
+    fn sort_by_blocks(&self, nodes: &mut [u32], row: &ReservationRow) {
+        let inventory = self.borrow_inventory();
+        let Some(topology) = inventory.partitions.get(&row.partition).and_then(|it| it.topology.as_ref()) else {
+            return;
+        };
+        if !self.has(Feature::SubstitutesInBlocks) || !topology.has_block_rules() {
+            return;
+        }
+        let block = |index: u32| inventory.position_of(index).map_or(usize::MAX, |at| topology.leaf_of[at as usize]);
+        let own: BTreeSet<usize> = indexes(row).into_iter().map(block).collect();
+        let first = own.first().copied().unwrap_or(0);
+        // The numbers of the blocks within a larger one differ only in their low bits.
+        nodes.sort_by_cached_key(|index| (!own.contains(&block(*index)), block(*index) ^ first));
     }
 
     /// PART_NODES: the reservation has the nodes that its partition has now.

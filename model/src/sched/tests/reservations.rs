@@ -575,3 +575,29 @@ fn named_nodes_override_the_count_of_a_new_reservation_if_they_are_free() {
     assert_eq!(scene.parts("all"), [(1, 0), (2, 0)]);
     assert_eq!(scene.parts("some"), [(3, 0)]);
 }
+
+fn by_count(count: u32, features: &str) -> PutReservation {
+    PutReservation { nodes: None, node_counts: vec![count], features: Some(features.into()), ..on("r", "") }
+}
+
+#[test]
+fn counts_of_features_choose_the_nodes_and_their_substitutes() {
+    let mut scene = up();
+    assert_eq!(scene.put(by_count(3, "slow*3")), Err("Requested nodes are busy".into()));
+    scene.reserve(by_count(1, "[fast*1&slow*1]"));
+    assert_eq!(scene.parts("r"), [(1, 0), (3, 0)]);
+    scene.lose(2);
+    scene.advance();
+    assert_eq!(scene.parts("r"), [(1, 0), (4, 0)]);
+}
+
+#[test]
+fn a_substitute_comes_from_the_block_of_the_reservation() {
+    let mut scene = up();
+    let blocks = "[{block: a, nodes: 'n[1,3]'}, {block: b, nodes: 'n[2,4]'}]";
+    scene.add_file("topology.yaml", &format!("- {{topology: t, cluster_default: true, block: {{blocks: {blocks}}}}}"));
+    scene.reserve(by_count(1, ""));
+    scene.lose(0);
+    scene.advance();
+    assert_eq!(scene.parts("r"), [(3, 0)]);
+}

@@ -74,6 +74,9 @@ impl Cluster {
     fn pool_for(&self, row: &mut ReservationRow, named: Option<&str>) -> Result<BTreeSet<u32>, Refusal> {
         let Some(names) = named else {
             self.give_partition(row)?;
+            if !self.reserved_features(row)?.counts.is_empty() {
+                return Err(errno::ESLURM_INVALID_FEATURE.into());
+            }
             return Ok(self.candidates(row)?.1.into_keys().collect());
         };
         let nodes = self.nodes_of(names)?;

@@ -152,15 +152,19 @@ impl Cluster {
         self.give_partition(row)?;
         let (all, free) = self.candidates(row)?;
         let (cores, count) = (sum(&command.core_counts), sum(&command.node_counts));
+        let constraint = self.reserved_features(row)?;
+        let least = constraint.least_nodes() as usize;
         let count = match (count, cores) {
             (0, 0) if !first.is_empty() => first.len(),
             (0, 0) => all,
+            (0, _) if least != 0 => least,
             (0, _) => return packed_cores(&free, cores).ok_or_else(|| errno::ESLURM_NODES_BUSY.into()),
             (count, _) if count as usize > all && !row.features.is_empty() => {
                 return Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE.into());
             }
             (count, _) => all.min(count as usize),
         };
+        let count = count.max(least);
         let each = if cores == 0 { 0 } else { cores.div_ceil(u32::try_from(count).unwrap_or(u32::MAX).max(1)) };
         let is_enough = |index: &u32| {
             let total = self.nodes.get(*index).map_or(0, |node| node.total_for_jobs().cores);
@@ -173,7 +177,13 @@ impl Cluster {
         let usable = free.keys().copied().filter(|index| first.is_empty() && is_enough(index) && !overlaps(index));
         let close = self.in_fewest_blocks(&row.partition, usable, count as u32).unwrap_or_default();
         others.sort_by_key(|index| (overlaps(index), !close.contains(index)));
-        let mut chosen: Vec<u32> = first.iter().chain(others).copied().filter(is_enough).take(count).collect();
+        let mut open: Vec<u32> = first.iter().chain(others).copied().filter(is_enough).collect();
+        let mut chosen: Vec<u32> = Vec::new();
+        for (features, wanted) in &constraint.counts {
+            chosen
+                .extend(open.extract_if(.., |index| self.has_active_features(*index, features)).take(*wanted as usize));
+        }
+        chosen.extend(open.into_iter().take(count - least));
         if chosen.len() < count {
             return Err(errno::ESLURM_NODES_BUSY.into());
         }
