@@ -160,7 +160,10 @@ impl DescribedReservation {
             ("REOCCURRING", _) => {}
             ("DURATION_PLUS", _) => put.longer_s = put.duration_s.take().filter(|it| *it != u32::MAX)?.into(),
             ("DURATION_MINUS", _) => put.longer_s = -i64::from(put.duration_s.take()?),
-            ("TRES_PER_NODE", _) => put.devices.as_mut().filter(|_| put.core_counts.is_empty())?.per_node = true,
+            ("TRES_PER_NODE", _) => {
+                put.devices.as_mut().filter(|_| put.core_counts.is_empty())?.per_node = true;
+                put.further_devices.iter_mut().for_each(|other| other.per_node = true);
+            }
             ("NO_HOLD_JOBS_AFTER_END", _) | (_, None) => self.set(member, "flags", How::Add, flag).ok()?,
             (_, Some(flag)) => self.set(member, "flags", How::Remove, flag).ok()?,
         }

@@ -154,8 +154,10 @@ pub(super) fn set(put: &mut PutReservation, key: &str, how: How, value: &str, in
         "skip" => put.skip = true,
         "tres" => set_tres(put, value)?,
         "trespernode" => {
-            let (name, count) = value.split_once('=').ok_or_else(invalid)?;
-            set_devices(put, name, count, true)?;
+            for word in value.split(',') {
+                let (name, count) = word.split_once('=').ok_or_else(invalid)?;
+                set_devices(put, name, count, true)?;
+            }
         }
         _ => set_flags(put, how, value)?,
     }
@@ -213,11 +215,12 @@ fn set_devices(put: &mut PutReservation, tres: &str, count: &str, per_node: bool
     let Some(TresName::Gres { name, kind }) = TresName::parse(tres) else {
         return Err(Wrong::Text(format!("TRES type '{tres}' not supported with reservations")));
     };
-    if put.devices.is_some() || count.contains('=') {
-        return Err(Wrong::Text("a reservation has devices of one name, and TRESPerNode has nothing else".to_owned()));
-    }
     let count = count.parse().map_err(|_| Wrong::Word(String::new()))?;
-    put.devices = Some(WantedDevices { name, r#type: kind.unwrap_or_default(), count, per_node });
+    let wanted = WantedDevices { name, r#type: kind.unwrap_or_default(), count, per_node };
+    match put.devices {
+        None => put.devices = Some(wanted),
+        Some(_) => put.further_devices.push(wanted),
+    }
     Ok(())
 }
 

@@ -601,3 +601,23 @@ fn a_substitute_comes_from_the_block_of_the_reservation() {
     scene.advance();
     assert_eq!(scene.parts("r"), [(3, 0)]);
 }
+
+#[test]
+fn devices_of_several_names_are_reserved_on_the_same_nodes() {
+    let settings = "GresTypes=gpu,nic\nAccountingStorageTRES=gres/gpu,gres/nic";
+    let mut scene = Scene::up_with(&CONF.replace("GresTypes=gpu", settings).replace("gpu:2", "gpu:2,nic:1"));
+    scene.raise_level();
+    let wanted = |name: &str, count| WantedDevices { name: name.into(), count, ..WantedDevices::default() };
+    let with = |name: &str, other| PutReservation {
+        nodes: None,
+        devices: Some(wanted("gpu", 1)),
+        further_devices: vec![other],
+        ..on(name, "")
+    };
+    assert!(scene.put(with("r", wanted("nic", 2))).is_err() && scene.put(with("r", wanted("gpu", 1))).is_err());
+    for (name, node) in [("first", 0), ("second", 1)] {
+        scene.reserve(with(name, wanted("nic", 1)));
+        let devices = Vec::from_iter(scene.row(name).devices.iter().map(|it| (it.node, it.name.as_str(), it.count)));
+        assert_eq!(devices, [(node, "gpu", 1), (node, "nic", 1)]);
+    }
+}

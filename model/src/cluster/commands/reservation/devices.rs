@@ -32,6 +32,14 @@ impl Cluster {
         wanted: &WantedDevices,
     ) -> Result<(), Refusal> {
         self.check_wanted(row, wanted)?;
+        let mut further = command.further_devices.clone();
+        let mut names = BTreeSet::from([&wanted.name]);
+        for other in &command.further_devices {
+            self.check_wanted(row, other)?;
+            if !names.insert(&other.name) {
+                return Err(errno::ESLURM_NOT_SUPPORTED.into());
+            }
+        }
         let named = command.nodes.as_deref().filter(|names| !names.is_empty());
         let pool = self.pool_for(row, named)?;
         let nodes = match sum(&command.node_counts) {
@@ -51,10 +59,19 @@ impl Cluster {
                 0 => share(offer.total.0, count, offer.total.1).min(offer.free_cores),
                 cores => share(cores, count, all),
             };
-            if (1..=offer.count()).contains(&count) && (1..=offer.free_cores).contains(&cores) {
+            let others: Vec<Offer> = further.iter().map(|other| self.offer(row, &rivals, node, other)).collect();
+            let due: Vec<u32> = further.iter().map(|other| due_with(other, count, left)).collect();
+            let has_others = others.iter().zip(&due).all(|(offer, due)| offer.count() >= *due);
+            if has_others && (1..=offer.count()).contains(&count) && (1..=offer.free_cores).contains(&cores) {
                 row.nodes.push(self.reserved_part(offer.node, cores)?);
                 row.devices.extend(offer.take(count));
                 left -= count;
+                for ((other, offer), due) in further.iter_mut().zip(others).zip(due) {
+                    row.devices.extend(offer.take(due));
+                    if !other.per_node {
+                        other.count -= due;
+                    }
+                }
             }
         }
         if left == 0 { Ok(()) } else { Err(errno::ESLURM_NODES_BUSY.into()) }
@@ -117,6 +134,11 @@ impl Offer {
             (count != 0).then_some(ReservedDevices { node: self.node, name, r#type: kind, count })
         })
     }
+}
+
+/// The devices of another name on a node that gives `count` of the first name, of which `left` are still wanted.
+fn due_with(other: &WantedDevices, count: u32, left: u32) -> u32 {
+    if other.per_node { other.count } else { share(other.count, count, left).min(other.count) }
 }
 
 /// The cores that go with `count` of `all` devices: at least one.
