@@ -30,6 +30,8 @@ pub(crate) struct Reach {
     pub data_parser: Version,
     /// `ScronParameters=explicit_scancel`.
     pub guards_cron_jobs: bool,
+    /// Whether there is a `PreemptType`.
+    pub has_preemption: bool,
 }
 
 impl Reach {
@@ -87,6 +89,7 @@ impl Site {
             tracked_tres: self.config.accounting_tres.clone(),
             data_parser: self.data_parser(),
             guards_cron_jobs: self.config.plugins("ScronParameters").iter().any(|word| word == "explicit_scancel"),
+            has_preemption: !self.config.preempt_type.ends_with("none"),
         })
     }
 

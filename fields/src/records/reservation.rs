@@ -82,6 +82,11 @@ pub(crate) const FIELDS: &[Field<Reservation>] = &[
     field("", |r| made(r.flags(false))).json("flags", Words),
     field("Groups", |r| names(r.row.groups.iter(), false)).json("groups", Text),
     field("Licenses", |r| text(&r.row.licenses)).json("licenses", Text),
+    field("MaxStartDelay", |r| match r.row.max_start_delay_s {
+        0 => Value::Absent,
+        delay_s => seconds(delay_s.into()),
+    }),
+    field("", |r| number(r.row.max_start_delay_s)).json("max_start_delay", Number),
     field("Name", |r| text(&r.row.name)).json("name", Text),
     field("NodeCnt", |r| number(r.info.node_count)).json("node_count", Number),
     field("Nodes", |r| sorted_hosts(&r.info.nodes)).json("node_list", Text),
@@ -96,6 +101,5 @@ pub(crate) const FIELDS: &[Field<Reservation>] = &[
     // Muster has none of these.
     field("", |_| Value::Absent).json("burst_buffer", Text),
     field("", |_| Value::Absent).json("core_specializations", Words),
-    field("", |_| Value::Absent).json("max_start_delay", Number),
     field("", |_| Value::Tree(serde_json::json!({}))).json("watts", Tree).until(44),
 ];

@@ -14,7 +14,7 @@ Nodes={Nodes} NodeCnt={NodeCnt} CoreCnt={CoreCnt} Features={Features} PartitionN
 TRES={TRES}
 AllowedPartitions={AllowedPartitions} QOS={QOS}
 Users={Users} Groups={Groups} Accounts={Accounts} Licenses={Licenses} State={State} BurstBuffer=(null)
-MaxStartDelay=(null)
+MaxStartDelay={MaxStartDelay}
 <Comment={Comment}>";
 
 /// `scontrol show reservation`.

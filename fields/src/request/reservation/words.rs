@@ -5,10 +5,12 @@ use muster_dialect::time::{TimeLimit, UNLIMITED_S, parse_seconds};
 use muster_dialect::tres::TresName;
 use muster_proto::durable::{NameListChange, PutReservation, ReservationFlag, WantedDevices, name_list_change::How};
 
+use crate::request::update_keys::seconds;
+
 /// PURGE_COMP without a time, seconds.
 const PURGE_AFTER_S: u32 = 300;
-/// Keys with an effect. A key may be shortened: the first one counts that begins so.
-const KEYS: [&str; 20] = [
+/// Keys that are taken. A key may be shortened: the first one counts that begins so.
+const KEYS: [&str; 21] = [
     "accounts",
     "allowedpartitions",
     "corecnt",
@@ -19,6 +21,7 @@ const KEYS: [&str; 20] = [
     "flags",
     "groups",
     "licenses",
+    "maxstartdelay",
     "nodes",
     "nodecnt",
     "partitionname",
@@ -31,7 +34,7 @@ const KEYS: [&str; 20] = [
     "users",
 ];
 /// Keys of Slurm without an effect here.
-const KEYS_NOT_BUILT: [&str; 3] = ["burstbuffer", "maxstartdelay", "watts"];
+const KEYS_NOT_BUILT: [&str; 2] = ["burstbuffer", "watts"];
 /// Flags of Slurm without an effect here.
 const FLAGS_NOT_BUILT: [&str; 1] = ["FIRST_CORES"];
 
@@ -148,6 +151,7 @@ pub(super) fn set(put: &mut PutReservation, key: &str, how: How, value: &str, in
         "starttime" => put.start_ms = Some(instant(value).ok_or_else(invalid)?),
         "features" => put.features = Some(value.to_owned()),
         "licenses" => put.licenses = Some(value.to_owned()),
+        "maxstartdelay" => put.max_start_delay_s = Some(seconds(value).ok_or_else(invalid)?),
         "nodes" => put.nodes = Some(value.to_owned()),
         "partitionname" => put.partition = Some(value.to_owned()),
         "reservationname" => value.clone_into(&mut put.name),

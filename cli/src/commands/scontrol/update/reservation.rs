@@ -58,6 +58,12 @@ pub(super) fn delete(control: &Control, word: &str, name: &str) -> u8 {
 /// The name of the reservation. The outer error is the exit code of a cluster that does not answer.
 fn send(control: &Control, put: PutReservation) -> Result<Result<String, Refusal>, u8> {
     let reach = control.reach()?;
+    // Without preemption, Slurm lets no such job in either.
+    if put.max_start_delay_s() != 0 && reach.has_preemption {
+        control
+            .reporter
+            .info("warning: MaxStartDelay is only stored and shown: jobs with --signal=R: stay out of a reservation");
+    }
     Ok(block_on(change(&reach, request::Body::PutReservation(put))).map(|done| done.message))
 }
 

@@ -39,6 +39,7 @@ impl Cluster {
         }
         self.check_lists(command)?;
         row.comment = command.comment.clone().unwrap_or(row.comment);
+        row.max_start_delay_s = command.max_start_delay_s.unwrap_or(row.max_start_delay_s);
         self.set_licenses(&mut row, command)?;
         self.set_nodes(&mut row, command, before.as_ref())?;
         check_derived_flags(&row, command)?;
