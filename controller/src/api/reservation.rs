@@ -1,12 +1,20 @@
 //! Reservations: names of users become uids, and `Skip` gets the time of the next occurrence.
 
+use std::time::Duration;
+
 use muster_dialect::errno;
-use muster_proto::durable::{DeleteReservation, PutReservation, command, name_list_change::How};
+use muster_model::cluster::Feature;
+use muster_proto::durable::{DeleteReservation, NameListChange, PutReservation, command, name_list_change::How};
 
 use super::call::{ApiResult, Call};
 use crate::request::Refusal;
 use crate::services::next_start_ms;
 use crate::services::users::groups_among;
+
+/// Only reports need the members of a reservation's groups, so its operator waits no longer for them.
+const MEMBERS_WAIT_MAX: Duration = Duration::from_secs(2);
+/// The members are stored with the reservation. Apply would not charge more of them.
+const MEMBERS_MAX: usize = 1_000;
 
 impl Call<'_> {
     pub(super) async fn put_reservation(&self, mut request: PutReservation) -> ApiResult {
@@ -30,6 +38,19 @@ impl Call<'_> {
                 return Err(Refusal::slurm(errno::ESLURM_GROUP_ID_MISSING));
             }
         }
+        request.members.clear();
+        if let Some(change) = &request.groups
+            && self.has(Feature::IdleTimeOfHolders)
+        {
+            let members = tokio::time::timeout(MEMBERS_WAIT_MAX, self.reservation_members(&request.name, change)).await;
+            match members {
+                Ok(Some(members)) => request.members = members,
+                Ok(None) | Err(_) => tracing::warn!(
+                    "reservation {:?}: cannot list the members of its groups, so sreport charges them no idle time",
+                    request.name
+                ),
+            }
+        }
         request.skip_to_ms = 0;
         if request.skip {
             let now_ms = self.member.now_ms();
@@ -37,6 +58,27 @@ impl Call<'_> {
             request.skip_to_ms = row.map_or(0, |row| next_start_ms(&row, now_ms));
         }
         self.change(command::Body::PutReservation(request)).await
+    }
+
+    /// The users with an account that are in the reservation's groups after this change. `None`: unknown, or too many.
+    async fn reservation_members(&self, reservation: &str, change: &NameListChange) -> Option<Vec<String>> {
+        let row = self.member.local.read(|cluster| cluster.reservations.row(reservation).cloned());
+        let mut groups = row.map(|row| row.groups).unwrap_or_default();
+        match change.how() {
+            How::Set => groups.clone_from(&change.names),
+            How::Add => groups.extend_from_slice(&change.names),
+            How::Remove => groups.retain(|name| !change.names.contains(name)),
+        }
+        let names: Vec<String> = self.member.local.read(|cluster| cluster.accounting.users.keys().cloned().collect());
+        let mut members = Vec::new();
+        for name in names {
+            let Some(user) = self.controller.users.by_name(&name).await.ok()? else { continue };
+            let own = groups_among(&*self.controller.users, user.uid, &groups).await.ok()?;
+            if own.iter().any(|group| groups.contains(group)) {
+                members.push(name);
+            }
+        }
+        (members.len() <= MEMBERS_MAX).then_some(members)
     }
 
     pub(super) async fn delete_reservation(&self, mut request: DeleteReservation) -> ApiResult {

@@ -182,6 +182,7 @@ features! {
     NamedNodesReserved = 12, "A new reservation with `Nodes=` and `NodeCnt=` gets the named nodes.";
     ReservedFeatureCounts = 12, "`Features=` of a reservation can have counts, such as `fast*2`.";
     SubstitutesInBlocks = 12, "A reservation replaces a node by one of its own blocks first.";
+    IdleTimeOfHolders = 12, "Idle time of a reservation is charged to the members of its groups, and no longer to `root` if it has no holders.";
 }
 
 impl Feature {

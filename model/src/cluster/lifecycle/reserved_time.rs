@@ -12,7 +12,7 @@ use crate::cluster::tables::records::reserved_time;
 use crate::policy::reservation::Reservation;
 use crate::resources::Tres;
 
-/// Associations that share the unused time of a reservation, which one command charges. With more, the root pays.
+/// Associations that share the unused time of a reservation, which one command charges. With more, it has no holders.
 const HOLDERS_MAX: usize = 1_000;
 
 impl Cluster {
@@ -65,7 +65,8 @@ impl Cluster {
 
     /// As in Slurm: the associations of its users in its accounts, or else the accounts themselves.
     fn holders(&self, row: &ReservationRow) -> Vec<ReservationHolder> {
-        let users: BTreeSet<&str> = row.users.iter().filter(|_| !row.excludes_users).map(|it| &*it.name).collect();
+        let mut users: BTreeSet<&str> = row.users.iter().filter(|_| !row.excludes_users).map(|it| &*it.name).collect();
+        users.extend(row.members.iter().map(String::as_str));
         let accounts: BTreeSet<&str> = row.accounts.iter().map(String::as_str).collect();
         let holds = |it: &&AssociationRow| {
             let is_admitted = accounts.contains(&*it.account) != row.excludes_accounts;

@@ -15,6 +15,7 @@ use super::periods::of_site;
 use super::reserved_time::of_record;
 use crate::accounting::{Period, ROOT, Span, Usage, local_day, month_of};
 use crate::cluster::budget::RECORDS_AT_ONCE_MAX;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::records::reserved_time;
 use crate::resources::Tres;
@@ -117,7 +118,7 @@ impl Cluster {
         }
     }
 
-    /// Charges the time of a reservation that no job has used, as sreport(1) says. Returns the number of its holders.
+    /// Charges the time of a reservation that no job has used, as sreport(1) says. Returns its cost, in rows.
     fn charge_unused(&mut self, hour: Period, record: u64, mut reserved: Tres) -> usize {
         reserved.subtract(&self.periods.tres(hour, &of_record(Kind::ReservedUsed, record)));
         // Reservations may overlap each other, nodes that are down, and other jobs.
@@ -129,7 +130,7 @@ impl Cluster {
             &of_site(if is_maintenance { Kind::PlannedDown } else { Kind::InUse }),
             &of_tres(unused.clone()),
         );
-        if time.holders.is_empty() {
+        if time.holders.is_empty() && !self.has(Feature::IdleTimeOfHolders) {
             time.holders.push(ReservationHolder { account: ROOT.to_owned(), ..ReservationHolder::default() });
         }
         let count = time.holders.len() as u64;
@@ -138,7 +139,7 @@ impl Cluster {
             part.each(|amount| amount / count + u64::from(at < amount % count));
             self.add_to_period(hour, &UsageSubject { account, user, ..of_site(Kind::Unused) }, &of_tres(part));
         }
-        count as usize
+        count.max(1) as usize
     }
 
     /// Of each resource no more than the rest of the hour that is not accounted for yet.

@@ -195,6 +195,24 @@ fn idle_reserved_time_is_charged_to_the_users_and_maintenance_is_planned_down() 
 }
 
 #[test]
+fn idle_reserved_time_is_charged_to_the_members_of_groups_and_not_to_root() {
+    let (mut scene, hour) = site_at_full_hour();
+    scene.raise_level();
+    let list = NameListChange { names: vec!["alice".to_owned()], uids: vec![ALICE], ..Default::default() };
+    let of_group = PutReservation { groups: Some(list.clone()), members: list.names.clone(), ..Default::default() };
+    let of_others = PutReservation { users: Some(NameListChange { excluded: true, ..list }), ..Default::default() };
+    for (put, seconds) in [(of_group, 600), (of_others, 60)] {
+        let start_ms = Some(scene.now_ms);
+        let put = PutReservation { create: true, start_ms, duration_s: Some(seconds), node_counts: vec![1], ..put };
+        assert!(matches!(scene.client(0, Body::PutReservation(put)), Outcome::Done(_)));
+    }
+    scene.later(3_600_000);
+    tick(&mut scene);
+    let of = |kind| reported(&scene, Span::Hour, kind)[&hour];
+    assert_eq!([Kind::InUse, Kind::Unused].map(of), [4 * 660, 4 * 600]);
+}
+
+#[test]
 fn time_in_suspension_is_not_charged() {
     let conf = SITE.replace("PriorityDecayHalfLife=2", "PriorityDecayHalfLife=0");
     let mut scene = Scene::up_with(&format!("{conf}{CONF}"));

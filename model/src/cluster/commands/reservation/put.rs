@@ -37,6 +37,9 @@ impl Cluster {
         if command.users.is_some() || command.accounts.is_some() {
             self.check_holders(&mut row)?;
         }
+        if command.groups.is_some() {
+            row.members.clone_from(&command.members);
+        }
         self.check_lists(command)?;
         row.comment = command.comment.clone().unwrap_or(row.comment);
         row.max_start_delay_s = command.max_start_delay_s.unwrap_or(row.max_start_delay_s);
