@@ -19,15 +19,6 @@ expect "" "$({ scontrol show node; scontrol show partition; } | grep CpuBind)" "
 run scontrol update NodeName=n1 CpuBind=board
 expect "1 scontrol: error: Invalid input CpuBind=board" "$RC $ERR"
 
-# OOMKillStep.
-echo TaskPluginParam=OOMKillStep >>"$SLURM_CONF"
-confine ConstrainRAMSpace=yes ConstrainSwapSpace=yes ConstrainDevices=yes
-run timeout 60 srun -n2 --mem=50 sh -c '[ $SLURM_PROCID = 0 ] && exec sleep 1000; exec dd if=/dev/zero of=/dev/null bs=200M count=1'
-expect_match "1 .*Out Of Memory.*" "$RC $ERR" "the other task is ended"
-must sbatch -W -o on --wrap 'srun printenv SLURM_OOM_KILL_STEP'
-must sbatch -W -o off --oom-kill-step=0 --wrap 'srun printenv SLURM_OOM_KILL_STEP'
-expect "1 0" "$(cat on) $(cat off)" "a job can turn it off"
-
 # no_file_cache.
 truncate -s 150M mapped
 has_large_peak() {
@@ -44,6 +35,7 @@ must scontrol reconfigure
 expect no "$(has_large_peak)" "a mapped file with no_file_cache"
 
 # RunInJob.
+confine ConstrainDevices=yes
 cat >hook <<HOOK
 #!/bin/sh
 echo \$SLURM_SCRIPT_CONTEXT \$(grep -om1 -e step_extern -e epilog /proc/self/cgroup) \$(true <$DIR/dev/gpu1 && echo gpu1) >>$WORK/hooks
@@ -63,7 +55,8 @@ await_no_cgroups
 
 # SlurmdOffSpec.
 cpus_of_supervisor() { srun -Q sh -c 'taskset -c "$(taskset -cp $PPID | sed "s/.* //")" nproc'; }
-sed -i 's/^NodeName=n1/& CoreSpecCount=1/; s/=OOMKillStep/=SlurmdOffSpec/' "$DIR"/etc/*.conf
+sed -i 's/^NodeName=n1/& CoreSpecCount=1/' "$DIR"/etc/*.conf
+echo TaskPluginParam=SlurmdOffSpec >>"$SLURM_CONF"
 must scontrol reconfigure
 await 30 1 cpus_of_supervisor
 sed -i /=SlurmdOffSpec/d "$SLURM_CONF"

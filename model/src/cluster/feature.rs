@@ -158,6 +158,7 @@ features! {
     BatchFeatures = 12, "`sbatch --batch` chooses the node of the script.";
     SharingAcrossPartitions = 12, "Without preemption and gangs, jobs of different partitions with `OverSubscribe` share cores.";
     FeatureFunction = 12, "`Nodes=` of a partition or a node set may have `feature{NAME}`.";
+    OomKilledSteps = 12, "A step that `srun` ends because of `--oom-kill-step` is OUT_OF_MEMORY.";
     TasksShareLast = 12, "With `--overcommit` or `--ntasks-per-core`, a step fills all its nodes before tasks share a CPU or core.";
     ExtensionIncludes = 12, "`helpers.conf` and `job_container.conf` may have `Include`.";
     NamespaceYaml = 12, "`namespace.yaml` acts.";

@@ -66,6 +66,8 @@ impl Cluster {
         if attempt.start_ms == 0 && !is_ending(attempt) {
             return Err(stale("the attempt does not run yet"));
         }
+        let options = step.spec().and_then(|spec| spec.exec.task_options.as_ref());
+        let ends_on_oom = options.is_some_and(|it| it.oom_kill_step) && self.has(Feature::OomKilledSteps);
         let mut left = living_on(step, Some(attempt));
         left.remove(position);
         let (last, ending) = (left.is_empty(), is_ending(attempt));
@@ -84,6 +86,10 @@ impl Cluster {
             note_exit(step, report, position, end_ms);
             if last {
                 close(step, report, end_ms);
+                // srun has cancelled the tasks on the other nodes.
+                if ends_on_oom && out_of_memory(step) && step.cause() == EndCause::Cancelled {
+                    step.set_cause(EndCause::OutOfMemory);
+                }
             }
         });
         if last {
