@@ -92,6 +92,7 @@ const MAIL_TYPES: [(u32, &str); 11] = [
 fn flags(job: &Job, has_implicit_max: bool) -> Value<'_> {
     let (request, defaults) = (&job.spec.request, job.spec.defaults.unwrap_or_default());
     let options = request.options();
+    let counts_tasks = request.ntasks_set || request.ntasks_per_node != 0;
     words([
         (job.spec.kill_on_invalid_dependency, "KILL_INVALID_DEPENDENCY"),
         (job.spec.outlasts_invalid_dependency, "NO_KILL_INVALID_DEPENDENCY"),
@@ -101,7 +102,7 @@ fn flags(job: &Job, has_implicit_max: bool) -> Value<'_> {
         (request.ntasks_set, "EXACT_TASK_COUNT_REQUESTED"),
         (request.cpus_per_task_set, "EXACT_CPU_COUNT_REQUESTED"),
         (options.gres_binding() == GresBinding::Disabled, "GRES_BINDING_DISABLED"),
-        (job.status().base == JobState::Running, "JOB_WAS_RUNNING"),
+        (matches!(job.status().base, JobState::Running | JobState::Suspended), "JOB_WAS_RUNNING"),
         (job.spec.cron, "CRON_JOB"),
         (job.info.names_memory, "EXACT_MEMORY_REQUESTED"),
         (request.external, "EXTERNAL_JOB"),
@@ -113,7 +114,7 @@ fn flags(job: &Job, has_implicit_max: bool) -> Value<'_> {
         (defaults.partition, "PARTITION_ASSIGNED"),
         (options.spread_segments, "SPREAD_SEGMENTS"),
         (options.consolidate_segments, "CONSOLIDATE_SEGMENTS"),
-        (has_implicit_max && request.ntasks_set && request.max_nodes == 0, "JOB_IMPLICIT_MAX_NODES"),
+        (has_implicit_max && counts_tasks && request.max_nodes == 0, "JOB_IMPLICIT_MAX_NODES"),
     ])
 }
 
