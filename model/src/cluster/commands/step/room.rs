@@ -157,6 +157,8 @@ impl<'a> Room<'a> {
         let (threads, binding) = (self.threads(want), want.sizing.gres_binding());
         let of_task = spec.cpus_per_task.div_ceil(threads);
         let apart = match want.sizing.ntasks_per_core {
+            // With --overcommit, tasks share a core only if there are too few.
+            0 if want.shares_last && spec.overcommit && !spec.cpus_per_task_set => tasks,
             0 => 0,
             1 => tasks.saturating_mul(of_task),
             most => tasks.div_ceil(most),
