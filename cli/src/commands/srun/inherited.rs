@@ -3,7 +3,7 @@
 use muster_dialect::options::Parsed;
 use muster_fields::request::OptionError;
 
-use crate::connect::Variables;
+use crate::connect::{Reporter, Variables};
 use crate::request::MEMORY_VARIABLES;
 
 /// Leaves one number of CPUs for each task. An option replaces the variables, and so ends their contradiction.
@@ -34,6 +34,18 @@ pub(super) fn reconcile(parsed: &Parsed, variables: &mut Variables) -> Result<()
         variables.set("SLURM_TRES_PER_TASK", others);
     }
     Ok(())
+}
+
+pub(super) fn warn_of_wider_tasks(parsed: &Parsed, variables: &Variables) {
+    let count = |text: Option<&str>| text?.parse::<u32>().ok();
+    if let Some(of_step) = count(parsed.last("cpus-per-task").flatten())
+        && let Some(of_job) = count(variables.get("SLURM_CPUS_PER_TASK"))
+        && of_step > of_job
+    {
+        Reporter::new("srun").info(&format!(
+            "Job step's --cpus-per-task value exceeds that of job ({of_step} > {of_job}). Job step may never run."
+        ));
+    }
 }
 
 #[cfg(test)]

@@ -60,6 +60,7 @@ pub(super) fn draft(parsed: &Parsed, variables: &Variables, inside: &Inside) -> 
     let mut variables = variables.clone();
     if let Inside::Job { id, .. } = inside {
         id.parse::<u32>().map_err(|_| OptionError::number("jobid", id))?;
+        inherited::warn_of_wider_tasks(parsed, &variables);
         // These variables describe the job and its resources, not the request of a step.
         for of_the_job in ["SLURM_JOB_NAME", "SLURM_GPUS", "SLURM_GPUS_PER_NODE", "SLURM_GRES", "SLURM_EXCLUSIVE"] {
             variables.remove(of_the_job);
