@@ -75,7 +75,7 @@ impl<'s> Cycle<'s> {
             for choice in choices {
                 let Some(room) = self.room_of(turn, &choice) else { continue };
                 if may_end_more || self.are_leaving(&room.victims) {
-                    let positions = self.inventory.positions_in(&room.allocation).collect();
+                    let positions = choice.with_blocked(inventory.positions_in(&room.allocation).collect(), &inventory);
                     return Some(((choice, room), positions));
                 }
             }
