@@ -195,6 +195,14 @@ impl StepDraft {
         self
     }
 
+    /// From outside of its job, the default distribution is known only with the job's nodes.
+    pub(super) fn name_distribution_in(&mut self, job: &Granted) {
+        if self.spec.distribution.is_empty() && self.rule.is_none() {
+            let nodes = sizing::nodes_left(&self.spec, &job.info.nodes);
+            self.environment.set("SLURM_DISTRIBUTION", usual_distribution(&self.spec, nodes));
+        }
+    }
+
     /// Names the job's memory for a step that cannot inherit it. A submit filter may have changed what srun asked for.
     pub(super) fn name_memory_of(&mut self, job: &Granted) {
         let Some(spec) = job.info.row.as_ref().and_then(|row| row.spec.as_ref()) else { return };

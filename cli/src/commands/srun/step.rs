@@ -69,11 +69,12 @@ pub(super) async fn run_inside(
             Ok(now) => granted(job_id, now),
             Err(refusal) => return expired(job_id, &refusal, reporter),
         };
-        if is_outside {
-            step.name_memory_of(&job);
-        }
         if !step.is_sized() {
             step = step.sized_from_outside(&job);
+        }
+        if is_outside {
+            step.name_memory_of(&job);
+            step.name_distribution_in(&job);
         }
     }
     run_of(site, reach, step, JobRef { job_id, sluid: 0 }, client, signals, reporter).await.0

@@ -7,7 +7,7 @@ use muster_dialect::raw;
 use muster_dialect::step::StepId;
 use muster_dialect::variables::{self, Layout, Node, Step, Variable};
 use muster_model::agent::{AttemptKey, StepKey};
-use muster_proto::durable::{JobSpec, Request, StepSpec};
+use muster_proto::durable::{JobKind, JobSpec, Request, StepSpec};
 use muster_proto::wire::{AttemptFacts, LaunchStep};
 
 use super::gpus::StepGpus;
@@ -39,8 +39,14 @@ pub(crate) fn of_step(launch: &Launch, order: &LaunchStep, task_ids: &[u32]) -> 
     set(&mut env, MARKER, marker(&launch.mark, StepKey { attempt, step: launch.step }));
     // As in Slurm, srun decides the name that its tasks see: that of `--job-name`, the inherited one, or the program's.
     let name_of_srun = if is_batch { None } else { env.remove_entry("SLURM_JOB_NAME") };
+    let is_main = is_batch || (job.kind() == JobKind::Run && launch.step == 0);
+    let is_from_outside = !is_main && !env.contains_key("SLURM_JOB_NODELIST");
     set_all(&mut env, job_variables::job(&job, &facts).for_tasks());
     env.extend(name_of_srun);
+    if is_from_outside && !order.step_nodes.is_empty() {
+        // As in Slurm. Programs take the first node of this list for that of their task 0.
+        set(&mut env, "SLURM_JOB_NODELIST", &order.step_nodes);
+    }
     // The node's value is only for a job whose command has sent none.
     let nice_of_command = env.remove_entry(nice::VARIABLE);
     set_all(&mut env, node.variables());

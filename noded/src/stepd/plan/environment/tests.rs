@@ -171,7 +171,8 @@ fn a_task_has_the_variables_of_its_step_and_keeps_those_of_srun() {
     };
     let gpu = GresAllocation { name: "gpu".into(), indices: Bytes::from_static(&[0b101]), ..GresAllocation::default() };
     let place = StepNode { tasks: 2, gres: vec![gpu], ..StepNode::default() };
-    let sent = "SLURM_DISTRIBUTION=cyclic\0SLURM_LAUNCH_NODE_IPADDR=10.0.0.1\0SLURM_SRUN_COMM_HOST=10.0.0.1\0";
+    let sent = "SLURM_JOB_NODELIST=n[1-2]\0SLURM_DISTRIBUTION=cyclic\0\
+        SLURM_LAUNCH_NODE_IPADDR=10.0.0.1\0SLURM_SRUN_COMM_HOST=10.0.0.1\0";
     let order = LaunchStep {
         spec: Some(spec),
         place: Some(place),
