@@ -98,23 +98,9 @@ pub fn of_keys(parsed: &Parsed) -> Vec<Verdict> {
             verdicts.extend(pairs.iter().filter_map(|pair| of_pair(pair, &pairs, path, &parsed.diagnostics)));
         }
     }
-    verdicts.extend(of_x11(parsed));
     verdicts.sort();
     verdicts.dedup();
     verdicts
-}
-
-/// A program of pam_exec cannot set variables. The files do not show whether the site adopts logins, so this stops nothing.
-fn of_x11(parsed: &Parsed) -> Option<Verdict> {
-    if !parsed.readable()?.scripts.prolog_flags.x11 {
-        return None;
-    }
-    Some(Verdict {
-        effect: Effect::Kept,
-        file: file_name(&parsed.files.first()?.0).to_owned(),
-        remark: "adopted logins do not get the job's display: they need ssh -X".to_owned(),
-        what: "PrologFlags=X11".to_owned(),
-    })
 }
 
 /// A finding about several words gives a verdict for each.
@@ -249,12 +235,5 @@ mod tests {
         for name in RESTRICTIONS {
             assert!(keys::is_known(name) || keys::find(cgroup::CGROUP, name).is_some(), "{name}");
         }
-    }
-
-    #[test]
-    fn only_a_site_with_x11_is_told_about_logins() {
-        let is_told =
-            |line| of_keys(&crate::conf::tests::site_with(line, &[])).iter().any(|it| it.remark.contains("ssh -X"));
-        assert_eq!(["PrologFlags=X11", "PrologFlags=Contain"].map(is_told), [true, false]);
     }
 }

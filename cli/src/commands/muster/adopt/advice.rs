@@ -23,8 +23,8 @@ pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
         controllers(config.slurmctld_hosts.len()),
         state_location(config),
         planned_starts(config),
-process_tracking(config),
-suspension(config),
+        process_tracking(config),
+        suspension(config),
         (!has_user).then(|| format!("SlurmUser={} does not exist on this host. Create the user.", config.slurm_user)),
         (config.accounting_storage == AccountingStorage::Slurmdbd).then(|| {
             "Accounts, limits and usage are in slurmdbd's database. Bring them with \"muster import slurm\".".to_owned()
@@ -46,7 +46,7 @@ suspension(config),
             config.slurmctld_ports.0.saturating_add(3)
         )),
     ];
-    points.into_iter().flatten().collect()
+    points.into_iter().flatten().chain(super::differences::of(config)).collect()
 }
 
 fn controllers(count: usize) -> Option<String> {

@@ -1,6 +1,7 @@
 //! `muster adopt DIR`: what becomes of the files of a Slurm site, and their way into the cluster.
 
 mod advice;
+mod differences;
 mod report;
 
 use std::fs;
