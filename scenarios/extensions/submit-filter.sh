@@ -119,3 +119,10 @@ submit alice -H --comment="$(new_job alice -H --wrap 'echo other')"
 expect "sbatch: echo other ,$(sacctmgr -nP show assoc user=alice account=physics format=id)," "$ERR"
 must as alice scontrol update job="$JOB" comment=x
 expect_part '#!' "$(noted)" "the script of a job that is changed"
+
+# A filter's message lends the user no rights.
+submit_filter <<<"function slurm_job_modify() slurm.log_user('seen') end"
+submit alice -t5
+await_state "$JOB" RUNNING
+run as alice scontrol update job="$JOB" timelimit+=5
+expect "1 5:00" "$RC $(queued "$JOB" %l)" "more time for a running job"

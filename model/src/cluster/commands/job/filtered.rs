@@ -1,6 +1,6 @@
 //! What apply takes from the site's submit filters, which have run before the command was proposed.
 
-use muster_proto::durable::{Filtered, JobSpec, Origin, UpdateJob};
+use muster_proto::durable::{Filtered, JobField, JobSpec, Origin, UpdateJob};
 
 use super::update_fields::Changes;
 use crate::cluster::command_result::is_admin;
@@ -11,9 +11,9 @@ pub fn job_needs_privilege(spec: &JobSpec) -> bool {
     policy.nice < 0 || policy.site_factor != 0 || policy.priority.is_some_and(|it| it != 0) || spec.reboot != 0
 }
 
-/// Whether a change has a field that only an administrator or a filter may set.
+/// Whether a change has a field that can need the rights of an administrator or a filter.
 pub fn update_needs_privilege(update: &UpdateJob) -> bool {
-    Changes::of(update).ok().is_none_or(|changes| changes.are_for_admins())
+    Changes::of(update).ok().is_none_or(|changes| changes.are_for_admins() || changes.has(JobField::TimeLimitMore))
 }
 
 pub(super) fn is_privileged(origin: &Origin, filtered: Option<&Filtered>) -> bool {
