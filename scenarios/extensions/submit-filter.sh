@@ -126,3 +126,8 @@ submit alice -t5
 await_state "$JOB" RUNNING
 run as alice scontrol update job="$JOB" timelimit+=5
 expect "1 5:00" "$RC $(queued "$JOB" %l)" "more time for a running job"
+
+# Without enable_expedited_requeue, only a user who asks for it is refused.
+submit_filter <<<"function slurm_job_submit(j) j.bitflags = j.bitflags | slurm.EXPEDITED_REQUEUE end"
+submit alice -H
+expect_refusal alice "Requested operation not supported on this system" --requeue=expedite
