@@ -219,3 +219,13 @@ fn a_dynamic_node_keeps_its_listed_cores_from_their_level_on() {
     assert!(create(&mut scene, &line("0")).is_ok());
     assert_eq!(scene.reloaded().nodes.get(2).unwrap().line, scene.cluster.nodes.get(2).unwrap().line);
 }
+
+#[test]
+fn a_dynamic_node_restricts_cores_only_from_their_level_on() {
+    let mut scene = Scene::up_with(&conf(""));
+    scene.lead(Body::RaiseFeatureLevel(muster_proto::durable::RaiseFeatureLevel { level: 11 }));
+    let line = format!("NodeName=n3 {HARDWARE} State=FUTURE RestrictedCoresPerGPU=1");
+    assert_eq!(create(&mut scene, &line), Err(errno::ESLURM_INVALID_NODE_NAME));
+    scene.raise_level();
+    assert!(create(&mut scene, &line).is_ok());
+}

@@ -130,7 +130,11 @@ impl Cluster {
 
     fn nodes_of_line(&self, line: &NodeKeys) -> Result<Vec<(NodeConf, NodeKeys)>, Refusal> {
         let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
-        let gated = [("Topology", Feature::Topologies), ("CpuSpecList", Feature::DynamicSpecCores)];
+        let gated = [
+            ("Topology", Feature::Topologies),
+            ("CpuSpecList", Feature::DynamicSpecCores),
+            ("RestrictedCoresPerGPU", Feature::CoreLimits),
+        ];
         let later_keys: Vec<&str> =
             gated.iter().filter(|(_, needed)| !self.has(*needed)).map(|(key, _)| *key).collect();
         let nodes = config.conf.dynamic_nodes(line, &later_keys);
