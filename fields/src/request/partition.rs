@@ -115,7 +115,8 @@ impl Reader<'_> {
             "maximums/cpus_per_node" => self.number("MaxCPUsPerNode", member)?,
             // The key needs a feature level, and clients send back the default that they have read.
             "maximums/cpus_per_socket" => {
-                if !is_default(member.value) || present(self.known, &self.update.name, "MaxCPUsPerSocket").is_some() {
+                let limit = present(self.known, &self.update.name, "MaxCPUsPerSocket");
+                if !is_default(member.value) || limit.is_some_and(|it| it != "UNLIMITED") {
                     self.number("MaxCPUsPerSocket", member)?;
                 }
             }
@@ -261,5 +262,21 @@ fn is_default(value: &Json) -> bool {
         Json::Object(members) => members.values().all(is_default),
         Json::Null | Json::Bool(_) => true,
         Json::Number(_) | Json::String(_) => value == 0 || value == "" || value == "NONE",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_limit_on_sockets_is_sent_only_to_lift_one() {
+        let description = serde_json::json!({ "name": "p", "maximums": { "cpus_per_socket": { "infinite": true } } });
+        for (limit, is_sent) in [("UNLIMITED", false), ("2", true)] {
+            let keys = [("MaxCPUsPerSocket".to_owned(), limit.to_owned())].into();
+            let known = [PartitionInfo { name: "p".to_owned(), keys, ..PartitionInfo::default() }];
+            let update = described(&Member::root(&description), &known, &mut Warnings::default()).unwrap();
+            assert_eq!(update.keys.contains_key("MaxCPUsPerSocket"), is_sent, "{limit}");
+        }
     }
 }
