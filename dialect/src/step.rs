@@ -8,6 +8,9 @@ use thiserror::Error;
 /// so it must not change.
 pub const LOGIN_FAILED: &str = "user env retrieval failed";
 
+/// The error of a prolog that the limit of its job has killed. Its node is not at fault.
+pub const PROLOG_LACKS_MEMORY: &str = "the prolog needs more memory than the job has";
+
 /// A step's id within its job.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct StepId(pub u32);

@@ -14,6 +14,7 @@ use muster_channel::outside::{Lane, PATH, programs};
 use muster_dialect::conf::{FeatureHelpers, HealthCheck, JobContainer, NamespaceScript};
 use muster_dialect::hook_variables;
 use muster_dialect::sluid::sluid;
+use muster_dialect::step::PROLOG_LACKS_MEMORY;
 use muster_dialect::variables::{Node, gpus};
 use muster_model::agent::StepKey;
 use muster_proto::wire::PrepareAttempt;
@@ -186,6 +187,10 @@ impl HookContext<'_> {
             let found = shortage::call(lane, pattern, limit, move || programs(&copy)).await;
             for program in found.map_err(|why| failed(pattern, why.to_string()))?.into_iter().rev() {
                 let ran = run_in(groups.as_ref(), lane, &program, &variables, limit).await;
+                if ran.is_err() && groups.as_ref().is_some_and(HookGroups::has_exceeded_memory) {
+                    warn!("{name} {}: {PROLOG_LACKS_MEMORY}", program.display());
+                    return Err(PROLOG_LACKS_MEMORY.to_owned());
+                }
                 ran.map_err(|why| failed(&program.to_string_lossy(), why))?;
                 info!("{} succeeded", program.display());
             }

@@ -51,6 +51,10 @@ expect_hooks() {
 expect_hooks "prolog_slurmd gpu1 epilog_slurmd gpu1"
 echo PrologFlags=RunInJob >>"$SLURM_CONF"
 expect_hooks "prolog_slurmd step_extern epilog_slurmd epilog gpu1"
+confine ConstrainRAMSpace=yes ConstrainSwapSpace=yes
+echo 'dd if=/dev/zero of=/dev/null bs=60M count=1' >>hook
+run srun --mem=1 true
+expect "1 " "$RC $(sinfo -hR)" "a job that is too small for the prolog drains no node"
 await_no_cgroups
 
 # SlurmdOffSpec.

@@ -1,6 +1,6 @@
 //! Events from the daemon: prolog, supervisors, containment, epilog.
 
-use muster_dialect::step::LOGIN_FAILED;
+use muster_dialect::step::{LOGIN_FAILED, PROLOG_LACKS_MEMORY};
 use muster_proto::durable::StepExit;
 use muster_proto::wire;
 
@@ -30,7 +30,7 @@ impl Agent {
         }
         if let Some(why) = failure {
             row.set_phase(Phase::Refused);
-            let report = self.refused(key, &why, true);
+            let report = self.refused(key, &why, why != PROLOG_LACKS_MEMORY);
             let report = self.add_report(key, report);
             out.push(self.journal_attempt(key));
             return out.push(report);

@@ -4,6 +4,7 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::sync::Arc;
 
+use muster_proto::durable::MemoryLimit;
 use tokio::process::Command;
 
 use super::FREEZER;
@@ -41,6 +42,11 @@ impl HookGroups {
         let enter = move || files.iter().try_for_each(|file| (&**file).write_all(b"0"));
         // SAFETY: the child only calls write(2). It allocates nothing and takes no lock.
         unsafe { command.pre_exec(enter) };
+    }
+
+    /// Whether the kernel has killed a process for the job's limit. An epilog has none.
+    pub(crate) fn has_exceeded_memory(&self) -> bool {
+        self.cgroups.oom_kills(0) != 0 && self.cgroups.reached_limit() != MemoryLimit::Node
     }
 
     fn make(cgroups: Cgroups) -> io::Result<Self> {

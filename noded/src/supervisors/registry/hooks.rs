@@ -45,7 +45,7 @@ impl Supervisors {
                 })
                 .await;
             if has_prolog_failed {
-                // It takes back what the prolog has set up. The node is being drained, so the result changes nothing.
+                // It takes back what the prolog has set up. The job is refused already, so the result changes nothing.
                 let _ = site.run(Hook::Epilog, &prepare, None).await;
             }
         });
