@@ -231,6 +231,10 @@ fn facts(cluster: &Cluster, shared: &mut SharedFacts, job: &Job, attempt: &Attem
         start_ms: began_ms(attempt),
         gres: gres_text(share),
         mps_of_gpu: mps_of_gpu(cluster, share).unwrap_or(0),
+        counts_no_gpus: cluster
+            .nodes
+            .get(node)
+            .is_some_and(|it| it.is_dynamic() && it.line.written_gres.iter().all(|gres| gres.name != GPU)),
         switches: switches.to_owned(),
         block: block.to_owned(),
         imex_channel: attempt.nodes.get(node_position as usize).map_or(0, |part| part.imex_channel),

@@ -4,7 +4,7 @@ use std::time::Duration;
 use std::{fs, io};
 
 use muster_dialect::conf::{CgroupConf, Config, NodeConf};
-
+use muster_dialect::tres::GPU;
 use muster_model::resources::BitSet;
 use muster_proto::durable::StepNode;
 use muster_proto::wire::AttemptFacts;
@@ -27,6 +27,8 @@ pub(super) struct CgroupRules {
     conf: CgroupConf,
     /// `task/cgroup`. Without it, groups only track and count.
     constrains: bool,
+    /// gres.conf names GPUs of this node, or asks for their detection.
+    has_configured_gpus: bool,
     pub(super) hierarchies: Vec<Hierarchy>,
     layout: Layout,
     processors: Vec<Processor>,
@@ -60,7 +62,17 @@ impl CgroupRules {
             info!("cgroup v{} in {base}: {}", 1 + u8::from(*is_unified), controllers.join(", "));
         }
         let (processors, node_mib) = (processors.to_vec(), node.real_memory_mib);
-        let rules = Self { conf, constrains, hierarchies, layout, processors, node_mib, host_pids: host_pids() };
+        let has_configured_gpus = has_configured_gpus(config, node);
+        let rules = Self {
+            conf,
+            constrains,
+            has_configured_gpus,
+            hierarchies,
+            layout,
+            processors,
+            node_mib,
+            host_pids: host_pids(),
+        };
         match rules.probe() {
             // No step runs unconfined: each fails if its own groups cannot be made.
             Err(e) if shortage::is_shortage(&e) => warn!("cannot make a cgroup on trial now: {e}"),
@@ -86,7 +98,10 @@ impl CgroupRules {
             nested(names.step, self.with_memory(place.mem_mib)),
         ]
         .concat();
-        let denied_files = if self.denies_devices() { files_of_others(&launch.gres, &place.gres) } else { Vec::new() };
+        // A dynamic node detects GPUs unasked. If it was created without them, no job can request one.
+        let leaves_gpus_open = !self.has_configured_gpus && facts.is_some_and(|facts| facts.counts_no_gpus);
+        let guarded = launch.gres.iter().filter(|found| found.name != GPU || !leaves_gpus_open);
+        let denied_files = if self.denies_devices() { files_of_others(guarded, &place.gres) } else { Vec::new() };
         self.cgroups(groups, |core| cores.contains(core), denied_files)
     }
 
@@ -124,6 +139,11 @@ impl CgroupRules {
 /// Whether the site has `jobacct_gather/cgroup`.
 pub(super) fn counts_in_cgroups(config: &Config) -> bool {
     config.setting("JobAcctGatherType").is_some_and(|value| value.to_string().ends_with("cgroup"))
+}
+
+fn has_configured_gpus(config: &Config, node: &NodeConf) -> bool {
+    let mut lines = config.gres.iter().filter(|line| line.nodes.is_empty() || line.nodes.contains(&node.name));
+    lines.any(|line| line.auto_detect.is_some() || line.name.as_deref() == Some(GPU))
 }
 
 /// Groups with these names, each inside the one before. The last one has the limits.

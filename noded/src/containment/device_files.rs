@@ -7,7 +7,7 @@ use muster_model::resources::BitSet;
 use muster_proto::durable::{GresAllocation, GresFound};
 
 /// The files of `all` devices, without those of the step's `own`. MIG devices of one GPU have a file in common.
-pub(crate) fn files_of_others(all: &[GresFound], own: &[GresAllocation]) -> Vec<String> {
+pub(crate) fn files_of_others<'a>(all: impl Iterator<Item = &'a GresFound>, own: &[GresAllocation]) -> Vec<String> {
     let (mut allowed, mut denied) = (BTreeSet::new(), BTreeSet::new());
     for found in all {
         let of_name = own.iter().filter(|it| it.name == found.name || (found.name == GPU && is_part_of_gpu(&it.name)));
