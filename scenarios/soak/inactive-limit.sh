@@ -1,6 +1,6 @@
 #!/bin/bash
 # InactiveLimit ends the allocation of a killed salloc, and no healthy one, also after a failover.
-# It takes a minute.
+# It takes two minutes.
 # docs/operating/automation.md
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
@@ -18,3 +18,9 @@ kill_leader
 salloc -J lost sh -c 'srun sleep 6; kill -KILL $PPID' >/dev/null 2>&1 &
 await 60 "TIMEOUT InactiveLimit" named lost
 for name in bare alive blocked; do expect "RUNNING None" "$(named $name)" "the job $name"; done
+
+# Many commands that fall silent together point to their host or its network.
+# shellcheck disable=SC2016 # the parent of that shell is salloc
+for _ in 1 2 3 4; do salloc -J many --mem=10 sh -c 'sleep 6; kill -KILL $PPID' >/dev/null 2>&1 & done
+await 60 "*was not ended*same symptom*" muster automation status
+expect 4 "$(named many | grep -c RUNNING)" "jobs that fell silent together"

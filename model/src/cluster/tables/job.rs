@@ -337,6 +337,11 @@ impl Job {
         self.steps().live()
     }
 
+    /// Whether a step with tasks runs. The extern step has none.
+    pub fn runs_tasks(&self) -> bool {
+        self.live_steps().any(|step| step.id() != StepId::EXTERN.0)
+    }
+
     pub(crate) fn steps(&self) -> &Steps {
         self.steps.as_deref().unwrap_or(&NO_STEPS)
     }

@@ -317,3 +317,16 @@ fn a_job_is_cancelled_only_if_its_srun_has_announced_the_interrupt() {
         assert_eq!((scene.job(sluid).status().long(), scene.job(sluid).row.exit_status), expected);
     }
 }
+
+#[test]
+fn inactive_limit_spares_a_job_while_a_step_runs() {
+    let mut scene = Scene::up_with(&format!("{CONF}InactiveLimit=60"));
+    scene.raise_level();
+    let sluid = scene.run(salloc(1), &[(0, 1)]);
+    let spec = Some(StepSpec { ntasks: 1, ..StepSpec::default() });
+    scene.client(ALICE, Body::CreateStep(CreateStep { sluid, spec, ..CreateStep::default() }));
+    let end = muster_proto::durable::EndInactiveJob { sluid, silent_ms: 60_000 };
+    assert!(scene.cluster.inactivity(&end).is_none());
+    scene.exit(sluid, 0, 0, 0);
+    assert!(scene.cluster.inactivity(&end).is_some());
+}

@@ -13,7 +13,7 @@ impl Cluster {
     /// The evidence against a job whose command has been silent. `None`: `InactiveLimit` does not end it.
     pub fn inactivity(&self, command: &EndInactiveJob) -> Option<Suspicion> {
         let limit = self.config()?.conf.inactive_limit()?;
-        let job = self.jobs.get(command.sluid).filter(|job| job.running_attempt().is_some())?;
+        let job = self.jobs.get(command.sluid).filter(|job| job.running_attempt().is_some() && !job.runs_tasks())?;
         let is_exempt = job.kind() == JobKind::Batch || self.partitions.get(&job.row.last_partition)?.root_only;
         if !self.has(Feature::InactiveLimit) || is_exempt || u128::from(command.silent_ms) < limit.as_millis() {
             return None;

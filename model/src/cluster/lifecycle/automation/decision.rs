@@ -77,12 +77,10 @@ impl Cluster {
             | AutomaticRule::Move
             | AutomaticRule::Hang
             | AutomaticRule::IdleGpus
+            | AutomaticRule::Inactive
             | AutomaticRule::ClosedPort => self.max_fences().max(ALIKE_MIN),
             // Slurm has these rules without such a bound, and sites rely on that.
-            AutomaticRule::TimeoutLoss
-            | AutomaticRule::Inactive
-            | AutomaticRule::PrologEpilog
-            | AutomaticRule::Unspecified => u32::MAX,
+            AutomaticRule::TimeoutLoss | AutomaticRule::PrologEpilog | AutomaticRule::Unspecified => u32::MAX,
         }
     }
 
