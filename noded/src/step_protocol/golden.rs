@@ -93,6 +93,11 @@ fn confinement() -> Vec<Sample> {
             default_frequency: "f".into(),
             oom_kill_step: true,
         }),
+        Sample::of(&super::messages::LowerMemory {
+            sampled_limit_bytes: 1,
+            memory_bytes: Some(2),
+            swap_bytes: Some(3),
+        }),
         Sample::of(&PmixSettings { variables: vec!["v".into()], directory: "d".into(), timeout_s: 3 }),
         Sample::of(&Cgroups {
             hierarchies,
