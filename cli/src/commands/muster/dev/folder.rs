@@ -42,10 +42,7 @@ impl Folder {
     /// Writes the munge key, and the links to this program.
     pub(super) fn fill(&self) -> Result<(), String> {
         write(&self.path.join("munge.key"), &rand::random::<[u8; 128]>())?;
-        let bin = self.path.join("bin");
-        make_folder(&bin)?;
-        symlink(links::own_program()?, bin.join("muster")).map_err(failure_at(&bin))?;
-        links::create(&bin)
+        link_commands(&self.path.join("bin"))
     }
 
     /// Writes what the daemons of a cluster need into `below`, with ports that are free now.
@@ -64,16 +61,23 @@ impl Folder {
     }
 }
 
-fn make_folder(path: &Path) -> Result<(), String> {
+/// Makes the folder `bin`, with `muster`, `sbatch` and the others as links to this program.
+pub(in super::super) fn link_commands(bin: &Path) -> Result<(), String> {
+    make_folder(bin)?;
+    symlink(links::own_program()?, bin.join("muster")).map_err(failure_at(bin))?;
+    links::create(bin)
+}
+
+pub(in super::super) fn make_folder(path: &Path) -> Result<(), String> {
     DirBuilder::new().recursive(true).mode(0o755).create(path).map_err(failure_at(path))
 }
 
-fn write(path: &Path, content: &[u8]) -> Result<(), String> {
+pub(in super::super) fn write(path: &Path, content: &[u8]) -> Result<(), String> {
     let file = File::options().write(true).create_new(true).mode(0o600).open(path);
     file.and_then(|mut file| file.write_all(content)).map_err(failure_at(path))
 }
 
-fn check_path(path: &str) -> Result<(), String> {
+pub(in super::super) fn check_path(path: &str) -> Result<(), String> {
     let is_plain = path.chars().all(|letter| letter.is_alphanumeric() || PATH_PUNCTUATION.contains(letter));
     if is_plain && path.len() <= PATH_BYTES_MAX {
         return Ok(());

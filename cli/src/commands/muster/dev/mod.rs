@@ -2,9 +2,9 @@
 //! testing scripts. It never uses the host's own configuration, munge key or units.
 
 mod configuration;
-mod folder;
+pub(super) mod folder;
 mod options;
-mod processes;
+pub(super) mod processes;
 mod start;
 
 use std::time::Duration;
@@ -30,6 +30,7 @@ fn run(arguments: &Arguments<'_>) -> u8 {
 }
 
 async fn run_cluster(options: &Options) -> Result<(), String> {
+    processes::find_munged()?;
     let programs = Programs::find()?;
     let stop = stop_signal()?;
     let folder = Folder::create(options.folder.as_deref())?;
@@ -76,7 +77,7 @@ async fn cancel_jobs(processes: &mut Processes) -> Result<(), String> {
 }
 
 /// Catches the signals from now on. The future is ready when the first one has arrived.
-fn stop_signal() -> Result<impl Future<Output = ()>, String> {
+pub(super) fn stop_signal() -> Result<impl Future<Output = ()>, String> {
     let catch = |kind| signal(kind).map_err(|error| format!("cannot catch signals: {}", os_error(&error)));
     let mut interrupt = catch(SignalKind::interrupt())?;
     let mut terminate = catch(SignalKind::terminate())?;

@@ -1,4 +1,5 @@
 //! The processes of `muster dev`: its daemons, the commands that it runs, and the end of all their descendants.
+//! `muster inside` uses this module too.
 
 use std::fs::{self, File};
 use std::os::unix::net::UnixStream;
@@ -24,14 +25,13 @@ const DAEMON_FOLDERS: [&str; 2] = ["/usr/local/sbin", "/usr/sbin"];
 const KEPT_VARIABLES: [&str; 3] = ["LD_LIBRARY_PATH", "PATH", "TZ"];
 
 /// The paths of the daemons.
-pub(super) struct Programs {
-    munged: PathBuf,
+pub(in super::super) struct Programs {
     controller: PathBuf,
     noded: PathBuf,
 }
 
 /// Everything that runs for `muster dev`.
-pub(super) struct Processes {
+pub(in super::super) struct Processes {
     programs: Programs,
     /// It has `bin`, and the files of munged.
     root: PathBuf,
@@ -41,12 +41,13 @@ pub(super) struct Processes {
     daemons: JoinSet<String>,
     /// Children from before this program was executed, such as `tee` in `muster dev > >(tee log)`.
     inherited: Vec<Pid>,
+    /// Further variables for the daemons and commands.
+    pub(in super::super) variables: Vec<(&'static str, String)>,
 }
 
 impl Programs {
-    pub(super) fn find() -> Result<Self, String> {
+    pub(in super::super) fn find() -> Result<Self, String> {
         Ok(Self {
-            munged: find("munged", "munge")?,
             controller: find("muster-controller", "muster-controller")?,
             noded: find("muster-noded", "muster-node")?,
         })
@@ -55,7 +56,7 @@ impl Programs {
 
 impl Processes {
     /// Makes this process a subreaper: job steps survive their node daemon, and then become its children.
-    pub(super) fn new(programs: Programs, folder: &Path) -> Result<Self, String> {
+    pub(in super::super) fn new(programs: Programs, folder: &Path) -> Result<Self, String> {
         set_child_subreaper(true).map_err(|error| format!("cannot become a subreaper: {}", error.desc()))?;
         Ok(Self {
             programs,
@@ -63,6 +64,7 @@ impl Processes {
             folder: folder.to_owned(),
             daemons: JoinSet::new(),
             inherited: children(),
+            variables: Vec::new(),
         })
     }
 
@@ -74,7 +76,7 @@ impl Processes {
     /// Returns when munged listens.
     pub(super) async fn start_munged(&mut self) -> Result<(), String> {
         let socket = self.folder.join("run/munge.sock");
-        let mut command = self.command(&self.programs.munged);
+        let mut command = self.command(&find_munged()?);
         // Without --force, munged refuses a socket that other users cannot reach.
         command.args(["--foreground", "--force", "--key-file=munge.key", "--socket"]).arg(&socket);
         command.args(["--pid-file=run/munged.pid", "--seed-file=run/munge.seed"]);
@@ -85,20 +87,20 @@ impl Processes {
         Ok(())
     }
 
-    pub(super) fn start_controller(&mut self, name: &str) -> Result<(), String> {
+    pub(in super::super) fn start_controller(&mut self, name: &str) -> Result<(), String> {
         let mut command = self.command(&self.programs.controller);
         command.args(["-D", "--name", name, "--pidfile", &format!("run/{name}.pid")]);
         self.start_daemon(name, command)
     }
 
-    pub(super) fn start_node(&mut self, name: &str) -> Result<(), String> {
+    pub(in super::super) fn start_node(&mut self, name: &str) -> Result<(), String> {
         let mut command = self.command(&self.programs.noded);
         command.args(["-D", "-N", name]);
         self.start_daemon(name, command)
     }
 
     /// Runs `muster WORDS` on the cluster, and returns its output.
-    pub(super) async fn run(&mut self, words: &[&str]) -> Result<String, String> {
+    pub(in super::super) async fn run(&mut self, words: &[&str]) -> Result<String, String> {
         let program = self.root.join("bin/muster");
         let output = self.command(&program).args(words).output();
         let output = self.unless_a_daemon_ends(output).await?.map_err(failure_at(&program))?;
@@ -110,7 +112,11 @@ impl Processes {
     }
 
     /// Repeats `muster WORDS` until its output is the wanted one.
-    pub(super) async fn wait_for(&mut self, words: &[&str], is_wanted: fn(&str) -> bool) -> Result<(), String> {
+    pub(in super::super) async fn wait_for(
+        &mut self,
+        words: &[&str],
+        is_wanted: fn(&str) -> bool,
+    ) -> Result<(), String> {
         while !is_wanted(&self.run(words).await?) {
             sleep(POLL_INTERVAL).await;
         }
@@ -118,13 +124,13 @@ impl Processes {
     }
 
     /// Waits until a daemon ends, and says which one and how. `None`: no daemon is left.
-    pub(super) async fn next_exit(&mut self) -> Option<String> {
+    pub(in super::super) async fn next_exit(&mut self) -> Option<String> {
         self.daemons.join_next().await?.ok()
     }
 
     /// Kills all descendants, one generation in each round. Only children are signalled, because the pid of a child
     /// cannot be reused before it is reaped.
-    pub(super) fn kill_all(self) {
+    pub(in super::super) fn kill_all(self) {
         loop {
             let mut killed = children();
             killed.retain(|pid| !self.inherited.contains(pid) && kill(*pid, Signal::SIGKILL).is_ok());
@@ -155,6 +161,7 @@ impl Processes {
         let mut command = Command::new(program);
         command.env_clear().envs(KEPT_VARIABLES.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
         command.env("SLURM_CONF", self.folder.join("slurm.conf")).env("MUSTER_HOME", self.folder.join("home"));
+        command.envs(self.variables.iter().cloned());
         command.current_dir(&self.folder).stdin(Stdio::null()).process_group(0);
         command
     }
@@ -165,6 +172,10 @@ impl Processes {
             Some(ended) = self.next_exit() => Err(ended),
         }
     }
+}
+
+pub(super) fn find_munged() -> Result<PathBuf, String> {
+    find("munged", "munge")
 }
 
 /// Looks beside this program, in `PATH`, and in [`DAEMON_FOLDERS`].
