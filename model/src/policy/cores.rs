@@ -13,8 +13,8 @@ use crate::resources::BitSet;
 /// How many other jobs may have each core of such a job. See slurm.conf(5), `OverSubscribe`.
 pub fn core_mates(request: &Request, rules: &Partition) -> u32 {
     let is_asked = request.sharing() == Sharing::Shared || matches!(rules.oversubscribe, OverSubscribe::Force(_));
-    // An external job could not take turns.
-    if is_asked && !request.external { most_core_mates(rules) } else { 0 }
+    // An external job could not take turns. A test job must not make others take turns.
+    if is_asked && !request.external && !request.is_test { most_core_mates(rules) } else { 0 }
 }
 
 /// The same for a job with `--oversubscribe`.

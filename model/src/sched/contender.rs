@@ -81,7 +81,7 @@ pub(super) fn precedence(rules: PreemptRules<'_>, prepared: &Prepared, inventory
     let is_external = prepared.class.request.external;
     let party = partition.map(|it| Party { qos: &prepared.class.qos, partition: &it.rules, priority: 0, is_external });
     let lowest_tier = || inventory.partitions.values().map(|it| it.rules.priority_tier).min().unwrap_or(0);
-    let party = party.filter(|party| rules.may_preempt(*party, lowest_tier()));
+    let party = party.filter(|party| !prepared.class.request.is_test && rules.may_preempt(*party, lowest_tier()));
     party.map_or(Precedence::Plain, |party| Precedence::Rank(rules.rank(party)))
 }
 

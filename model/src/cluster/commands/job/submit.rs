@@ -102,6 +102,10 @@ impl Cluster {
         if spec.kind() == JobKind::Unspecified {
             return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
+        // A user could evade `OverSubscribe=FORCE` with a test job.
+        if spec.request.is_test && !(self.has(Feature::TestJobs) && is_admin(origin)) {
+            return Err(errno::ESLURM_ACCESS_DENIED.into());
+        }
         if spec.policy.nice < 0 && !is_privileged {
             return Err(errno::ESLURM_INVALID_NICE.into());
         }

@@ -55,6 +55,9 @@ impl Cluster {
         let Some(job) = self.jobs.get(sluid).filter(|job| self.suspects_nodes() && !job.is_external()).cloned() else {
             return;
         };
+        if job.request().is_test {
+            return;
+        }
         let Some(attempt) = job.newest_attempt().filter(|attempt| attempt.start_ms != 0) else { return };
         let ran_ms = run_ms(attempt);
         if ran_ms >= QUICK_MS || has_completed(attempt) {
@@ -112,8 +115,8 @@ impl Cluster {
     /// Whether a job on this node has outlasted the failures. It may only have started before the node broke, but it leaves a doubt.
     fn runs_a_job_well(&self, index: u32) -> bool {
         let longest_ms = self.failures_on(index).iter().map(|failure| failure.ran_ms).max().unwrap_or(0);
-        let mut attempts =
-            self.nodes.jobs_on(index).into_iter().filter_map(|sluid| self.jobs.get(sluid)?.running_attempt());
+        let jobs = self.nodes.jobs_on(index).into_iter().filter_map(|sluid| self.jobs.get(sluid));
+        let mut attempts = jobs.filter(|job| !job.request().is_test).filter_map(|job| job.running_attempt());
         attempts.any(|attempt| self.now_ms().saturating_sub(attempt.start_ms) >= does_well_after_ms(longest_ms))
     }
 
