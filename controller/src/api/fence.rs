@@ -28,7 +28,10 @@ impl Call<'_> {
     /// Shows how the node would be fenced, and whether the agents answer. Changes nothing.
     pub(super) async fn plan_fence(&self, request: &PlanFence) -> ApiResult {
         self.caller.require_admin()?;
-        self.require_leader()?;
+        // Each controller may have to fence one day, so `muster doctor --deep` asks them one by one.
+        if !self.caller.local {
+            self.require_leader()?;
+        }
         self.member.local.replica.read_index().await?;
         let (voters, answering) = self.member.voters();
         let own = self.member.local.identity.replica;

@@ -29,12 +29,20 @@ pub enum Check {
     Automation,
     Clusters,
     Jobs,
+    Steps,
+    Cpus,
+    Memory,
+    Processes,
+    Gpus,
+    Failover,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Level {
     Failed,
     Warning,
+    /// A check of `--deep` was not tried.
+    Skipped,
     Ok,
 }
 
@@ -104,13 +112,24 @@ impl Findings {
         self.count(Level::Failed) > 0
     }
 
+    /// Whether this check has a failure or a warning.
+    pub fn has_problem(&self, check: Check) -> bool {
+        self.hosts.keys().any(|it| it.check == check && it.level <= Level::Warning && it.is_monitored)
+    }
+
     fn count(&self, level: Level) -> usize {
         self.hosts.keys().filter(|finding| finding.level == level).count()
     }
 
     pub fn as_text(&self) -> String {
+        self.as_filtered_text(str::to_owned)
+    }
+
+    /// `filter` gets the text of each finding, and returns what may be shown of it.
+    pub fn as_filtered_text(&self, filter: impl Fn(&str) -> String) -> String {
         let mut text = String::new();
         for (Finding { check, level, what, advice, .. }, hosts) in &self.hosts {
+            let what = filter(what);
             let level = if *level == Level::Failed { "FAILED".to_owned() } else { word(level) };
             text.push_str(&format!("{level:<8} {:<13} {}: {what}\n", word(check), folded(hosts)));
             if *advice != Advice::NONE {
