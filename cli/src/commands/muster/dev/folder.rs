@@ -1,15 +1,18 @@
 //! The private folder of `muster dev`: slurm.conf, the munge key, and `bin`, `log`, `run`, `spool` and `state`.
 
-use std::fs::{self, DirBuilder, File, Permissions};
+use std::fs::{self, DirBuilder, File, Permissions, TryLockError};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt, symlink};
 use std::path::{Path, PathBuf};
 
 use super::super::links::{self, failure_at};
-use super::configuration::{DevCluster, first_free_port, slurm_conf};
+use super::configuration::{DevCluster, first_free_port, gres_conf, slurm_conf};
 use super::options::Options;
+use super::reopen;
 
-/// The path of a Unix socket has 107 bytes at most, and munged's is `run/munge.sock` in this folder.
+/// The name of the second cluster, and of its folder within the first one's.
+pub(super) const SECOND_CLUSTER: &str = "dev2";
+/// The path of a Unix socket has 107 bytes at most, and the longest is `dev2/run/restart` in this folder.
 const PATH_BYTES_MAX: usize = 90;
 /// Characters besides letters and digits that need no quotes in slurm.conf, in `PATH` and in a shell.
 const PATH_PUNCTUATION: &str = "/._-+@";
@@ -18,10 +21,12 @@ const PATH_PUNCTUATION: &str = "/._-+@";
 pub(super) struct Folder {
     path: PathBuf,
     is_temporary: bool,
+    /// Keeps a second `muster dev` out.
+    _lock: File,
 }
 
 impl Folder {
-    /// Takes the named folder if it is new or empty. Without a name, creates a temporary one.
+    /// Takes the named folder if it is new, is empty or has a cluster. Without a name, creates a temporary one.
     pub(super) fn create(named: Option<&Path>) -> Result<Self, String> {
         let temporary = std::env::temp_dir().join(format!("muster-dev-{:08x}", rand::random::<u32>()));
         let path = named.unwrap_or(&temporary);
@@ -32,11 +37,22 @@ impl Folder {
             created => created,
         }
         .map_err(failure_at(&path))?;
-        Ok(Self { path, is_temporary: named.is_none() })
+        let lock = File::open(&path).map_err(failure_at(&path))?;
+        // Other errors mean that the file system cannot lock a folder. The ports still keep a second start out.
+        if let Err(TryLockError::WouldBlock) = lock.try_lock() {
+            return Err(format!("{}: another muster dev runs in this folder", path.display()));
+        }
+        Ok(Self { path, is_temporary: named.is_none(), _lock: lock })
     }
 
     pub(super) fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// The folder of each cluster.
+    pub(super) fn clusters(&self) -> Vec<PathBuf> {
+        let second = self.path.join(SECOND_CLUSTER);
+        if second.join("slurm.conf").exists() { vec![self.path.clone(), second] } else { vec![self.path.clone()] }
     }
 
     /// Writes the munge key, and the links to this program.
@@ -50,6 +66,10 @@ impl Folder {
         let folder: PathBuf = self.path.join(below).components().collect();
         for part in ["log", "run", "spool", "state"] {
             make_folder(&folder.join(part))?;
+        }
+        write(&folder.join("jwt.key"), &rand::random::<[u8; 32]>())?;
+        if options.gpus > 0 {
+            add_gpus(&folder, options)?;
         }
         let cluster = DevCluster { name, folder, port: first_free_port(options)? };
         write(&cluster.folder.join("slurm.conf"), slurm_conf(options, &cluster, &self.path).as_bytes())?;
@@ -87,11 +107,24 @@ pub(in super::super) fn check_path(path: &str) -> Result<(), String> {
     ))
 }
 
-/// Refuses a link, a folder of another user, and one with files.
+fn add_gpus(folder: &Path, options: &Options) -> Result<(), String> {
+    let devices = folder.join("devices");
+    make_folder(&devices)?;
+    for index in 0..options.gpus {
+        write(&devices.join(format!("gpu{index}")), &[])?;
+    }
+    write(&folder.join("gres.conf"), gres_conf(options, &devices).as_bytes())
+}
+
+/// Refuses a link, a folder of another user, and one that has files but no cluster.
 fn make_private(path: &Path) -> io::Result<()> {
     let found = path.symlink_metadata()?;
-    if !found.is_dir() || found.uid() != nix::unistd::geteuid().as_raw() || fs::read_dir(path)?.next().is_some() {
-        return Err(io::Error::other("--dir needs a new folder, or an empty one of your own"));
+    let is_own = found.is_dir() && found.uid() == nix::unistd::geteuid().as_raw();
+    let is_usable = is_own && (reopen::has_cluster(path) || fs::read_dir(path)?.next().is_none());
+    if !is_usable {
+        return Err(io::Error::other(
+            "--dir needs a new folder, or one of your own that is empty or in which muster dev has run",
+        ));
     }
     fs::set_permissions(path, Permissions::from_mode(0o700))
 }

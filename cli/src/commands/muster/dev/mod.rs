@@ -2,9 +2,13 @@
 //! testing scripts. It never uses the host's own configuration, munge key or units.
 
 mod configuration;
+mod daemons;
 pub(super) mod folder;
 mod options;
 pub(super) mod processes;
+mod reopen;
+mod restart;
+mod settings;
 mod start;
 
 use std::time::Duration;
@@ -34,6 +38,12 @@ async fn run_cluster(options: &Options) -> Result<(), String> {
     let programs = Programs::find()?;
     let stop = stop_signal()?;
     let folder = Folder::create(options.folder.as_deref())?;
+    if reopen::has_cluster(folder.path()) {
+        reopen::check(options, &folder)?;
+    } else if let Err(why) = configuration::check(options, folder.path()) {
+        folder.remove_if_temporary()?;
+        return Err(why);
+    }
     let mut processes = Processes::new(programs, folder.path())?;
     let served = serve(options, &folder, &mut processes, stop).await;
     processes.kill_all();
@@ -49,26 +59,43 @@ async fn serve(
     stop: impl Future<Output = ()>,
 ) -> Result<(), String> {
     tokio::pin!(stop);
-    folder.fill()?;
     tokio::select! {
-        started = timeout(START_TIMEOUT, start::start(options, folder, processes)) => {
+        started = timeout(START_TIMEOUT, start_or_reopen(options, folder, processes)) => {
             started.map_err(|_| format!("the cluster did not start within {} s", START_TIMEOUT.as_secs()))??;
         }
         () = &mut stop => return Ok(()),
     }
+    let listeners = folder.clusters().into_iter().map(restart::listen).collect::<Result<Vec<_>, _>>()?;
     let dir = folder.path().display();
     REPORTER.info("the cluster is ready, and runs until Ctrl-C. To use it, run this line in another shell:");
     print(&format!("export SLURM_CONF={dir}/slurm.conf PATH={dir}/bin:\"$PATH\"\n"));
+    tokio::select! {
+        failed = supervise(&listeners, processes) => failed?,
+        () = &mut stop => {}
+    }
+    processes.turn_to(folder.path());
+    // Without this, an `srun` or `salloc` in another shell would go on waiting for the cluster.
+    let _killed_anyway = timeout(CANCEL_TIMEOUT, cancel_jobs(processes)).await;
+    Ok(())
+}
+
+async fn start_or_reopen(options: &Options, folder: &Folder, processes: &mut Processes) -> Result<(), String> {
+    if reopen::has_cluster(folder.path()) {
+        reopen::start(folder, processes).await
+    } else {
+        start::start(options, folder, processes).await
+    }
+}
+
+/// Reports the daemons that end, and restarts those that the user names. Returns only with an error.
+async fn supervise(listeners: &[restart::Listener], processes: &mut Processes) -> Result<(), String> {
     loop {
         tokio::select! {
             // Users kill daemons to see what the others do then.
             ended = processes.next_exit() => REPORTER.error(&ended.ok_or("all daemons have ended")?),
-            () = &mut stop => break,
+            request = restart::accept(listeners) => request?.serve(processes).await,
         }
     }
-    // Without this, an `srun` or `salloc` in another shell would go on waiting for the cluster.
-    let _killed_anyway = timeout(CANCEL_TIMEOUT, cancel_jobs(processes)).await;
-    Ok(())
 }
 
 async fn cancel_jobs(processes: &mut Processes) -> Result<(), String> {

@@ -1,24 +1,27 @@
 //! The processes of `muster dev`: its daemons, the commands that it runs, and the end of all their descendants.
 //! `muster inside` uses this module too.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use nix::sys::prctl::{set_child_subreaper, set_pdeathsig};
 use nix::sys::signal::{Signal, kill};
 use nix::sys::wait::waitpid;
 use nix::unistd::{AccessFlags, Pid, access};
 use tokio::process::Command;
-use tokio::task::JoinSet;
+use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::sleep;
 
 use super::super::links::{failure_at, own_program};
 use crate::connect::os_error;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// Time for a daemon to end after SIGTERM. Then it is killed.
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 /// Packages install daemons in these folders, which the `PATH` of ordinary users lacks.
 const DAEMON_FOLDERS: [&str; 2] = ["/usr/local/sbin", "/usr/sbin"];
 /// Other variables are not passed on: `SLURM_CONF`, `SINFO_PARTITION` and the like are about another cluster.
@@ -39,10 +42,18 @@ pub(in super::super) struct Processes {
     folder: PathBuf,
     /// One task for each daemon. It ends with the daemon, and returns a message about that.
     daemons: JoinSet<String>,
+    /// The latest process of each daemon, by the path of its log.
+    started: BTreeMap<PathBuf, StartedDaemon>,
     /// Children from before this program was executed, such as `tee` in `muster dev > >(tee log)`.
     inherited: Vec<Pid>,
     /// Further variables for the daemons and commands.
     pub(in super::super) variables: Vec<(&'static str, String)>,
+}
+
+struct StartedDaemon {
+    pid: Pid,
+    /// This task reaps the process, so the pid is valid until the task has finished.
+    task: AbortHandle,
 }
 
 impl Programs {
@@ -63,6 +74,7 @@ impl Processes {
             root: folder.to_owned(),
             folder: folder.to_owned(),
             daemons: JoinSet::new(),
+            started: BTreeMap::new(),
             inherited: children(),
             variables: Vec::new(),
         })
@@ -99,6 +111,31 @@ impl Processes {
         self.start_daemon(name, command)
     }
 
+    /// Ends this daemon if it runs. [`Self::next_exit`] does not report that.
+    pub(super) async fn stop(&mut self, name: &str) {
+        let Some(daemon) = self.started.remove(&self.log_of(name)) else { return };
+        let deadline = Instant::now() + STOP_TIMEOUT;
+        if !daemon.task.is_finished() {
+            _ = kill(daemon.pid, Signal::SIGTERM);
+        }
+        while !daemon.task.is_finished() {
+            if Instant::now() > deadline {
+                _ = kill(daemon.pid, Signal::SIGKILL);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    /// Gives a starting daemon some time. Fails if it has ended.
+    pub(super) async fn pause_for(&self, name: &str) -> Result<(), String> {
+        sleep(POLL_INTERVAL).await;
+        let log = self.log_of(name);
+        if self.started.get(&log).is_none_or(|daemon| daemon.task.is_finished()) {
+            return Err(format!("{name} has ended during its start: see {}", log.display()));
+        }
+        Ok(())
+    }
+
     /// Runs `muster WORDS` on the cluster, and returns its output.
     pub(in super::super) async fn run(&mut self, words: &[&str]) -> Result<String, String> {
         let program = self.root.join("bin/muster");
@@ -125,7 +162,12 @@ impl Processes {
 
     /// Waits until a daemon ends, and says which one and how. `None`: no daemon is left.
     pub(in super::super) async fn next_exit(&mut self) -> Option<String> {
-        self.daemons.join_next().await?.ok()
+        loop {
+            let (task, message) = self.daemons.join_next_with_id().await?.ok()?;
+            if self.started.values().any(|daemon| daemon.task.id() == task) {
+                return Some(message);
+            }
+        }
     }
 
     /// Kills all descendants, one generation in each round. Only children are signalled, because the pid of a child
@@ -142,18 +184,25 @@ impl Processes {
     }
 
     fn start_daemon(&mut self, name: &str, mut command: Command) -> Result<(), String> {
-        let path = self.folder.join(format!("log/{name}.log"));
-        let log = File::create(&path).map_err(failure_at(&path))?;
+        let path = self.log_of(name);
+        let log = File::options().create(true).append(true).open(&path).map_err(failure_at(&path))?;
         command.stdout(log.try_clone().map_err(failure_at(&path))?).stderr(log);
         // SAFETY: prctl(2) is safe after a fork. It ends the daemon even if this process gets SIGKILL.
         unsafe { command.pre_exec(|| Ok(set_pdeathsig(Signal::SIGTERM)?)) };
         let mut child = command.spawn().map_err(failure_at(command.as_std().get_program().as_ref()))?;
+        let pid = Pid::from_raw(child.id().expect("nothing has waited for the child").cast_signed());
         let name = name.to_owned();
-        self.daemons.spawn(async move {
+        let key = path.clone();
+        let task = self.daemons.spawn(async move {
             let status = child.wait().await.map_or_else(|error| os_error(&error), |status| status.to_string());
             format!("{name} has ended ({status}): see {}", path.display())
         });
+        self.started.insert(key, StartedDaemon { pid, task });
         Ok(())
+    }
+
+    fn log_of(&self, name: &str) -> PathBuf {
+        self.folder.join(format!("log/{name}.log"))
     }
 
     /// The command has a process group of its own, so that Ctrl-C reaches only `muster dev`.
