@@ -24,3 +24,6 @@ impl NodeSpan {
 fn hours(start_s: u64, end_s: u64) -> u64 {
     end_s.saturating_sub(start_s) / 3_600 + 2
 }
+
+/// The reason of a drain with which an operator leaves a node to Slurm.
+pub const LEFT_TO_SLURM: &str = "slurm";

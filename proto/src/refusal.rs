@@ -49,6 +49,13 @@ pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> Strin
         (RefusalCode::TooManyUserTriggers, [own, all]) => {
             format!("there is no room for another trigger: you have {own}, and the cluster has {all}")
         }
+        (RefusalCode::JobOfSlurm, [id]) => format!(
+            "job {id} belongs to Slurm, and Muster cannot wait for it. Submit this job to Slurm too, or when {id} has ended, \
+             without the dependency"
+        ),
+        (RefusalCode::NodeOfSlurm, [name]) => {
+            format!("{name} belongs to Slurm, so Muster does not switch it on or off")
+        }
         // A newer controller can send a code that this program does not know.
         (_, values) => format!("refusal {} ({})", coded.code, values.join(", ")),
     }

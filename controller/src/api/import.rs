@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use muster_dialect::errno;
-use muster_model::cluster::{HistoryFilter, Table, history_key, imported_sluid, run_of_key};
+use muster_model::cluster::{Feature, HistoryFilter, Table, history_key, imported_sluid, run_of_key};
 use muster_proto::durable::{ImportedRun, JobRow, command};
 use muster_proto::import::IMPORTED_AT_ONCE_MAX;
 use muster_proto::wire::ImportPart;
@@ -34,6 +34,9 @@ impl Call<'_> {
         import.runs = self.new_runs(import.runs).await?;
         if request.dry_run {
             return Ok(done(String::new(), import.runs.len() as u32, stored.imported_until_s));
+        }
+        if !self.has(Feature::MoveInStages) {
+            import.stage = None;
         }
         let spans = import.node_time.iter().flat_map(|time| &time.spans).map(|span| span.start_s);
         let first_s = import.runs.iter().map(|run| run.start_s).chain(spans).filter(|start_s| *start_s != 0).min();

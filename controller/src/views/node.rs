@@ -41,7 +41,9 @@ pub(crate) async fn nodes(
     let (inventory, reserved) =
         member.local.read(|cluster| (cluster.inventory(), reservation::active(cluster, now_ms)));
     let blocked = member.local.read(|cluster| cluster.nodes.blocked(&inventory, 0..inventory.nodes.len() as u32));
+    let slurm_move = member.local.read(|cluster| cluster.meta().slurm_move);
     let row = move |node: Arc<Node>| NodeInfo {
+        is_in_slurm: node.is_in_slurm(slurm_move),
         reason_user: users.get(&node.row.reason_uid).filter(|_| has_reason(&node)).cloned().unwrap_or_default(),
         blocked: node.allocations.is_empty()
             && inventory.position_of(node.index()).is_some_and(|at| blocked.contains(at)),
@@ -179,6 +181,7 @@ fn info(
         key_verdict: member.key_tests.verdict(index).into(),
         reason_user: String::new(),
         blocked: false,
+        is_in_slurm: false,
         topology: node.places().unwrap_or_default().to_owned(),
         planned: usage.planned.contains(node.name()),
         spec_mem_mib: line.spec_mem_mib,

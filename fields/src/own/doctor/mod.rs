@@ -38,6 +38,9 @@ pub fn check_cluster(
     for node in list.nodes.extract_if(.., |node| node.row.as_ref().is_some_and(|row| row.external)) {
         nodes::check_external(findings, &node.row.unwrap_or_default());
     }
+    for node in list.nodes.extract_if(.., |node| node.is_in_slurm) {
+        findings.ok(Check::Nodes, &node.row.unwrap_or_default().name, "left to Slurm, and not tried");
+    }
     let leader = replicas.replicas.iter().find(|replica| replica.role == "leader");
     nodes::check(findings, list, leader.map_or("", |leader| &leader.version));
 }

@@ -50,6 +50,7 @@ impl Cluster {
             match power.state() {
                 State::PoweringDown if has_passed(power.suspended_ms, times.suspend_timeout_s()) => due.off.push(index),
                 State::PoweringDown => {}
+                State::On if self.is_in_slurm(node) => {}
                 // After a restore it may run jobs that the state does not know yet.
                 State::On | State::PoweringUp if node.row.unreported && (self.awaits_nodes() || !wants_down(power)) => {
                 }
@@ -97,6 +98,9 @@ impl Cluster {
     }
 
     fn is_idle_for_long(&self, node: &Node, conf: &PowerConf, now_ms: u64) -> bool {
+        if self.may_be_in_slurm(node) {
+            return false;
+        }
         let Some(idle_ms) = node.line.power.idle_ms().filter(|_| node.is_awake()) else { return false };
         let since_ms = match node.row.last_busy_ms.max(node.power().awake_ms) {
             // It has never registered.

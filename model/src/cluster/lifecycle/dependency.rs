@@ -46,6 +46,9 @@ impl Cluster {
                 target.map_or(0, |job| if job.row.array_sluid == 0 { job.sluid() } else { job.row.array_sluid });
             term.array = target.is_some_and(|job| job.row.array_sluid != 0);
             term.failed = false;
+            if target.is_none() && term.kind() != Kind::Singleton {
+                self.require_own_job_id(term.job_id)?;
+            }
             let needs_result = matches!(term.kind(), Kind::AfterOk | Kind::AfterNotOk);
             if target.is_none() && needs_result && self.has(Feature::UnknownDependencyRefused) {
                 return Err(errno::ESLURM_DEPENDENCY.into());

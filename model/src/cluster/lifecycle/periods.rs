@@ -25,7 +25,7 @@ impl Cluster {
         let maintained: BTreeSet<u32> = parts.map(|part| part.node).collect();
         let mut sums =
             BTreeMap::from([(Kind::Total, Tres { licenses: inventory.licenses.clone(), ..Tres::default() })]);
-        for node in self.nodes.iter().filter(|node| !node.row.removed) {
+        for node in self.nodes.iter().filter(|node| !node.row.removed && !self.is_in_slurm(node)) {
             let total = self.node_tres(node);
             if let Some(kind) = unavailable(node).filter(|_| !maintained.contains(&node.index())) {
                 sums.entry(kind).or_default().add(&total);

@@ -53,6 +53,7 @@ mod requests;
 mod resize;
 mod resources_level;
 mod slurm_habits;
+mod slurm_move;
 mod step_nodes;
 mod step_rows;
 mod steps;

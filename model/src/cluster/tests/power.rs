@@ -28,7 +28,7 @@ fn advance(scene: &mut Scene, seconds: u64) {
 }
 
 /// Advances, and ends all calls. Returns their command lines.
-fn calls_after(scene: &mut Scene, seconds: u64) -> Vec<String> {
+pub(super) fn calls_after(scene: &mut Scene, seconds: u64) -> Vec<String> {
     advance(scene, seconds);
     let calls: Vec<_> = scene.cluster.calls.runnable().cloned().collect();
     calls.iter().for_each(|call| drop(scene.lead(Body::FinishCall(FinishCall { id: call.id, failed: false }))));

@@ -83,7 +83,7 @@ fn past_usage_halves_in_its_half_life() {
 }
 
 /// CPU seconds in the reports on disk, by the start of the period.
-fn reported(scene: &Scene, span: Span, kind: Kind) -> BTreeMap<u64, u64> {
+pub(super) fn reported(scene: &Scene, span: Span, kind: Kind) -> BTreeMap<u64, u64> {
     let mut sums = BTreeMap::new();
     let of_span = |key: &[u8]| key.first() == Some(&(span as u8));
     for ((_, key), value) in scene.disk.iter().filter(|((table, key), _)| *table == Table::UsageReports && of_span(key))

@@ -41,6 +41,7 @@ impl Cluster {
             require_admin(origin)?;
         }
         let node = self.nodes.by_name(&command.name).cloned().ok_or(errno::ESLURM_INVALID_NODE_NAME)?;
+        self.require_own_node(&node)?;
         let refuse = |why: String| Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, why));
         if self.fence_levels(node.name()).is_empty() {
             return refuse(format!("fence.conf has no agent for {}", node.name()));

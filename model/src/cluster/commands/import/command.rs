@@ -9,6 +9,7 @@ use muster_proto::import::{IMPORTED_AT_ONCE_MAX, IMPORTED_HOURS_MAX};
 use super::reports::{ImportedReports, counted_once};
 use crate::accounting::Group;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::step_id_of;
@@ -17,7 +18,8 @@ use crate::cluster::tables::job::step_id_of;
 const TIME_S_MAX: u64 = 1 << 33;
 
 impl Cluster {
-    /// Returns the number of runs in `count`, and up to when the history is imported in `version`.
+    /// Returns the number of runs in `count`, and up to when the history is imported in `version`. For a stage, `count`
+    /// is the first job id after the gap.
     pub(crate) fn import(&mut self, origin: &Origin, command: &Import) -> CommandResult {
         require_admin(origin)?;
         self.check_import(command)?;
@@ -40,7 +42,11 @@ impl Cluster {
         meta.imported_runs += command.runs.len() as u64;
         meta.imported_until_s = meta.imported_until_s.max(command.history_until_s);
         meta.next_job_id = meta.next_job_id.max(command.next_job_id);
-        Ok(Answer { count: command.runs.len() as u32, version: meta.imported_until_s, ..done() })
+        let count = match command.stage {
+            Some(stage) if self.has(Feature::MoveInStages) => self.note_stage(stage, command.next_job_id),
+            _ => command.runs.len() as u32,
+        };
+        Ok(Answer { count, version: self.meta.imported_until_s, ..done() })
     }
 
     fn check_import(&self, command: &Import) -> Result<(), Refusal> {

@@ -3,3 +3,4 @@
 mod command;
 mod reports;
 mod runs;
+mod stage;

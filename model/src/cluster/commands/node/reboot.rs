@@ -20,7 +20,7 @@ impl Cluster {
         let now = self.now_ms();
         for index in self.listed_nodes(&command.names)? {
             // A sleeping node boots when it is resumed.
-            if self.nodes.get(index).is_some_and(|node| node.is_awake()) {
+            if self.nodes.get(index).is_some_and(|node| node.is_awake() && !self.is_in_slurm(node)) {
                 self.edit_node(index, |row| request(row, command, origin.uid, now));
             }
         }

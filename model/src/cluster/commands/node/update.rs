@@ -153,6 +153,7 @@ impl Cluster {
                     let why = "power saving is off: slurm.conf needs SuspendProgram and ResumeProgram";
                     return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
                 }
+                self.require_own_node(node)?;
                 row.base() != NodeBase::Future && !row.external
             }
         };

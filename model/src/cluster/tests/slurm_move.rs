@@ -1,0 +1,97 @@
+//! While a site moves in stages, the cluster leaves Slurm's job ids and nodes alone.
+
+use muster_proto::durable::{
+    DependencyTerm, Import, MoveStage, RebootNodes, RequestFence, UpdateNode, command::Body, dependency_term,
+    usage_subject,
+};
+
+use super::power::calls_after;
+use super::usage::{reported, tick};
+use crate::accounting::Span;
+use crate::cluster::testing::*;
+use crate::cluster::*;
+
+const POWER: &str = "SuspendProgram=/s\nResumeProgram=/r\nSuspendTime=100\nRebootProgram=/b\n";
+
+/// n4 has not joined.
+fn site(more: &str) -> Scene {
+    let mut scene = Scene::with(&format!("AccountingStorageType=accounting_storage/slurmdbd\n{more}{CONF}"));
+    scene.raise_level();
+    for index in 0..3 {
+        scene.register(index, "boot-1", 1);
+    }
+    scene
+}
+
+/// Returns the cluster's next job id.
+fn import(scene: &mut Scene, next_job_id: u32, is_last: bool) -> u32 {
+    let stage = Some(MoveStage { oldest_job_id: 50, is_last });
+    scene.client(0, Body::Import(Import { next_job_id, stage, ..Import::default() }));
+    scene.reloaded().meta().next_job_id
+}
+
+fn set(scene: &mut Scene, names: &str, state: &str, reason: &str) -> Outcome {
+    let (names, state, reason) = (names.into(), state.into(), Some(reason.into()));
+    scene.client(0, Body::UpdateNode(UpdateNode { names, state, reason, ..UpdateNode::default() }))
+}
+
+fn may_follow(scene: &mut Scene, job_id: u32) -> bool {
+    let term = DependencyTerm { kind: dependency_term::Kind::AfterAny.into(), job_id, ..DependencyTerm::default() };
+    let mut spec = changed(batch(), |spec| spec.dependency.get_or_insert_default().terms.push(term));
+    scene.cluster.resolve_dependency(&mut spec).is_ok()
+}
+
+#[test]
+fn only_the_first_import_leaves_a_gap() {
+    let mut scene = site("");
+    assert_eq!(import(&mut scene, 100, false), 10_000_100);
+    assert_eq!(import(&mut scene, 200, false), 10_000_100);
+    assert_eq!(import(&mut site(""), 100, true), 100);
+    assert_eq!(import(&mut site("FirstJobId=5000\n"), 100, false), 5_000);
+    assert_eq!(import(&mut site("MaxJobId=8000100\n"), 100, false), 4_000_100);
+}
+
+#[test]
+fn no_job_depends_on_one_of_slurm_until_the_last_import() {
+    let mut scene = site("");
+    import(&mut scene, 100, false);
+    assert_eq!([49, 50, 150, 10_000_100].map(|id| may_follow(&mut scene, id)), [true, false, false, true]);
+    import(&mut scene, 200, true);
+    import(&mut scene, 200, false);
+    assert!(may_follow(&mut scene, 50));
+}
+
+#[test]
+fn a_node_of_slurm_is_not_suspended_rebooted_or_fenced() {
+    let mut scene = site(POWER);
+    import(&mut scene, 100, false);
+    set(&mut scene, "n3", "DRAIN", "slurm");
+    scene.lose(1);
+    assert_eq!(calls_after(&mut scene, 100), ["/s n1"]);
+    let fence = scene.client(0, Body::RequestFence(RequestFence { name: "n3".into(), ..RequestFence::default() }));
+    for outcome in [fence, set(&mut scene, "n4", "POWER_DOWN", "why")] {
+        assert!(format!("{outcome:?}").contains("NodeOfSlurm"), "{outcome:?}");
+    }
+    scene.client(0, Body::RebootNodes(RebootNodes { names: "n[3-4]".into(), ..RebootNodes::default() }));
+    assert!(scene.cluster.nodes.iter().all(|node| node.row.reboot.is_none()));
+    import(&mut scene, 100, true);
+    assert_eq!(calls_after(&mut scene, 1), ["/s n[2,4]"]);
+}
+
+#[test]
+fn without_an_import_the_reason_slurm_means_nothing() {
+    let mut scene = site(POWER);
+    set(&mut scene, "n3", "DRAIN", "slurm");
+    assert_eq!(calls_after(&mut scene, 100), ["/s n[1-4]"]);
+}
+
+#[test]
+fn reports_count_no_node_of_slurm() {
+    let mut scene = site("");
+    import(&mut scene, 100, false);
+    set(&mut scene, "n3", "DRAIN", "slurm");
+    tick(&mut scene);
+    scene.later(3 * 3_600_000);
+    tick(&mut scene);
+    assert_eq!(reported(&scene, Span::Hour, usage_subject::Kind::Total).into_values().max(), Some(8 * 3_600));
+}
