@@ -3,15 +3,16 @@
 # docs/operating/
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
+. "$(dirname "$0")/../lib/dev.sh"
 . "$(dirname "$0")/../lib/guides.sh"
 need cc
-start_site policy AuthAltTypes=auth/jwt "AuthAltParameters=jwt_key=$KEY" SlurmctldParameters=muster_rest_port=6830
-read_guides operating root
+start_guide_cluster --set SlurmctldParameters=muster_rest_port=6830
+read_guides operating alice
 mount -t tmpfs srv /srv
 export URL no_proxy='*'
 
 add_settings accounts AccountingStorageType
-must bash -ec "$(block accounts 'sacctmgr -i add account')"
+must as alice bash -ec "$(block accounts 'sacctmgr -i add account')"
 transcript accounts 'Use it'
 transcript accounts 'Fair share'
 
@@ -42,12 +43,12 @@ transcript accounts Limits
 cancel_all
 transcript accounts 'Licenses of a server'
 
-must bash -ec "$(block scheduling 'sacct -a')"
+must as alice bash -ec "$(block scheduling 'sacct -a')"
 # The trace gets a past: for ten hours, a job of two nodes and 80 minutes comes every half hour.
 sed -i '2,$d' jobs
 for id in {1..20}; do
   time=$((1790000000 + id * 1800))
-  echo "$id|alice|lattice|normal|main|$time|$time|4800|120|2|16|cpu=16,mem=1600M,node=2" >>"jobs"
+  echo "$id|alice|lattice|normal|debug|$time|$time|4800|120|2|16|cpu=16,mem=1600M,node=2" >>"jobs"
 done
 transcript scheduling 'Simulate a change'
 
@@ -65,7 +66,7 @@ echo CliFilterPlugins=lua >>"$SLURM_CONF"
 must scontrol reconfigure
 transcript submit-filters 'CLI filters'
 
-mkdir /srv/shared
+install -d -o alice /srv/shared
 add_settings completion-feeds JobCompType=jobcomp/filetxt
 transcript completion-feeds 'Completion feeds'
 
@@ -89,7 +90,7 @@ transcript rest 'Single sign-on'
 read_guides using alice
 VARYING='s/#login=.*/#login=/; s/127.0.0.[1-3]/ADDRESS/' transcript web 'Log in'
 
-read_guides operating root
+read_guides operating alice
 echo MinJobAge=2 >>"$SLURM_CONF"
 add_settings accounts PurgeJobAfter
 await 20 '' squeue -h -t all

@@ -2,49 +2,24 @@
 # muster dev runs a cluster with accounts for root or another user, and ends all its processes, and only those.
 # Muster's own: muster dev --help
 . "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/dev.sh"
 # There is no cluster of start_site whose leader could be killed.
 unset SCENARIO_KILL_LEADER
-make_directory
-add_users
-ip link set lo up
+prepare_dev
 find "$BIN" -type l -delete
 export PATH=/usr/bin:/bin
 
-# start_dev USER OPTION...: sets DEV to the pid, and uses the cluster from now on.
-start_dev() {
-  : >line
-  setpriv --reuid "$1" --regid "$1" --init-groups "$BIN/muster" dev "${@:2}" >line 2>"$DIR/log/dev.err" &
-  DEV=$!
-  eventually 60 has_lines line 1 || fail "a cluster" "$(cat "$DIR/log/dev.err")"
-  eval "$(cat line)"
-}
-
-# stop_dev SIGNAL
-stop_dev() {
-  kill "-$1" "$DEV"
-  wait "$DEV"
-  expect 0 $? "the exit code after $1"
-}
-
-# The names of the living processes in this scenario, without its shells.
-processes() { ps -eo stat=,comm= | awk '$1 !~ /Z/ && $2 !~ /^(bash|ps|awk)$/ { print $2 }'; }
-
-# refused TEXT OPTION...
-refused() {
-  run as alice "$BIN/muster" dev "${@:2}"
-  expect "1 muster: error: $1" "$RC $ERR"
-}
-
-refused "--controllers is 1, 3 or 5" --controllers 2
-refused "--nodes is a number from 1 to 64" --nodes=65
-refused "--dir needs a value" --dir
-refused "no such option: --fast" --fast
-refused "$WORK/a b: the path may have 90 bytes, and only letters, digits and /._-+@. Name another with --dir" --dir 'a b'
+dev_refuses "--controllers is 1, 3 or 5" --controllers 2
+dev_refuses "--nodes is a number from 1 to 64" --nodes=65
+dev_refuses "--gpus is a number from 0 to 16" --gpus=17
+dev_refuses "--dir needs a value" --dir
+dev_refuses "no such option: --fast" --fast
+dev_refuses "$WORK/a b: the path may have 90 bytes, and only letters, digits and /._-+@. Name another with --dir" --dir 'a b'
 as alice mkdir used && echo mine >used/file
-refused "$WORK/used: --dir needs a new folder, or an empty one of your own" --dir used
+dev_refuses "$WORK/used: --dir needs a new folder, or one of your own that is empty or in which muster dev has run" --dir used
 expect mine "$(cat used/*)"
 mount --bind /dev/null /usr/sbin/munged
-refused "munged is neither beside muster nor in PATH: install the package munge"
+dev_refuses "munged is neither beside muster nor in PATH: install the package munge"
 umount /usr/sbin/munged
 
 # A daemon that cannot start ends the others. The daemons are found in PATH, too.

@@ -3,8 +3,10 @@
 # docs/using/ended.md, docs/using/efficiency.md
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/dev.sh"
 . "$(dirname "$0")/../lib/guides.sh"
-start_site plain
+# shellcheck disable=SC2119 # it needs no further option
+start_guide_cluster
 read_guides using alice
 
 VARYING='s|in /.*/slurm-|in slurm-|' transcript ended 'Why has my job failed?'

@@ -1,16 +1,12 @@
 #!/bin/bash
-# The examples of the user's guides run as they are written, for an ordinary user, and do what the guides say.
+# The examples of the user's guides run as they are written, on muster dev without root, and do what the guides say.
 # docs/using/
 # shellcheck disable=SC2016 # patterns and scripts are quoted on purpose
 . "$(dirname "$0")/../lib/scenario.sh"
+. "$(dirname "$0")/../lib/dev.sh"
 . "$(dirname "$0")/../lib/guides.sh"
 need mpicc.openmpi python3
-# The nodes have what the examples ask for.
-write_site_files() {
-  sed -i 's/RealMemory=.*/RealMemory=16000 Gres=gpu:a100:2 Features=fast/' "$DIR/etc/plain.conf"
-  sed -i 's/Name=gpu/& Type=a100/' "$DIR/etc/gres.conf"
-}
-start_site plain TaskPlugin=task/affinity
+start_guide_cluster --set TaskPlugin=task/affinity
 read_guides using alice
 
 # follow PAGE: runs its blocks of sh in one shell, which stops at the first failure.
