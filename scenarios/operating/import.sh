@@ -41,7 +41,7 @@ transcript usage 'Usage by account and user'
 # Usage of the cluster's own jobs stays, and they get no id of the old site.
 usage=$(share music carol rawusage)
 submit carol -A music --wrap 'sleep 2'
-expect 5018 "$JOB"
+[ "$JOB" -gt 10005000 ] || fail "an id after the gap" "$JOB"
 await_end "$JOB"
 own=$(share music carol rawusage)
 [ "$own" -gt "$usage" ] || fail "more usage than $usage" "$own"

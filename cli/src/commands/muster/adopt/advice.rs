@@ -25,6 +25,7 @@ pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
         planned_starts(config),
         process_tracking(config),
         suspension(config),
+        power_saving(config),
         (!has_user).then(|| format!("SlurmUser={} does not exist on this host. Create the user.", config.slurm_user)),
         (config.accounting_storage == AccountingStorage::Slurmdbd).then(|| {
             "Accounts, limits and usage are in slurmdbd's database. Bring them with \"muster import slurm\".".to_owned()
@@ -101,6 +102,17 @@ fn suspension(config: &Config) -> Option<String> {
         "Muster stops a suspended job at once, and Slurm sends it SIGTSTP 2 seconds before. For Slurm's behaviour, write: \
          PreemptParameters={present}{WORD}=2"
     ))
+}
+
+fn power_saving(config: &Config) -> Option<String> {
+    if !config.power.is_on() {
+        return None;
+    }
+    Some(
+        "Each system would switch off the nodes of the other. Add a node to Slurm's SuspendExcNodes before it moves. In \
+         Muster, comment out SuspendProgram and ResumeProgram until the first import."
+            .to_owned(),
+    )
 }
 
 fn state_location(config: &Config) -> Option<String> {

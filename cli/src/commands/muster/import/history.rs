@@ -4,6 +4,7 @@ use muster_proto::durable::{Import, ImportedRun, StepRecord};
 use muster_proto::import::IMPORTED_HOURS_MAX;
 use prost::Message;
 
+use super::recent::RecentJobs;
 use super::records::{Field, Record};
 use super::run::run;
 use super::source::Source;
@@ -39,11 +40,15 @@ pub(super) fn import(
     source: &Source,
     target: &Target,
     since_s: u64,
+    recent: &mut RecentJobs,
     summary: &mut Summary,
 ) -> Result<RunCounts, String> {
     let mut batch = Batch { target, runs: Vec::new(), bytes: 0, hours: 0, counts: RunCounts::default(), open: None };
     windows::read(source, since_s, &mut |reading| match reading {
-        Reading::Record(record) => batch.take(record, summary),
+        Reading::Record(record) => {
+            recent.count(record);
+            batch.take(record, summary)
+        }
         // Only now is it certain that sacct did not break off within the steps of the last run.
         Reading::Complete(until_s) => batch.close_run().and_then(|()| batch.send(until_s)),
     })?;

@@ -27,12 +27,13 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("impor
             "import only jobs that ended since then (default: all, or from a week before the last import)",
         ),
         flag("delete", "delete accounts, associations and QOS that Slurm does not have"),
+        flag("last", "end the move: also take crontabs, triggers and remote licenses, and save waiting jobs in a new folder here"),
         flag("dry-run", "change nothing, and print the summary"),
     ])
     .details(
         "\
-Takes over accounts, users, QOS, limits, usage, the history of jobs, and the next job id. It only reads from Slurm.
-Repeat it until the day of the migration: nothing counts twice. Give --via or --bin, or else --from.",
+Takes over accounts, users, QOS, limits, usage, the history of jobs, drains and reservations. It only reads from Slurm.
+Repeat it while nodes move: nothing counts twice. End with --last. Give --via or --bin, or else --from.",
     )];
 
 const HINT: &str = ". Try \"muster import --help\"";
@@ -47,6 +48,7 @@ pub(super) struct ImportOptions {
     pub(super) from: Option<PathBuf>,
     pub(super) since_s: Option<u64>,
     pub(super) delete: bool,
+    pub(super) is_last: bool,
     pub(super) dry_run: bool,
 }
 
@@ -60,6 +62,7 @@ impl ImportOptions {
             from: arguments.value("from").map(PathBuf::from),
             since_s: arguments.value("since").map(time_s).transpose()?,
             delete: arguments.has("delete"),
+            is_last: arguments.has("last"),
             dry_run: arguments.has("dry-run"),
         };
         options.conflict().map_or(Ok(()), |why| Err(format!("{why}{HINT}")))?;

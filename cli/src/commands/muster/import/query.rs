@@ -28,10 +28,52 @@ pub(super) enum Query {
     Queue,
     /// Of associations. Slurm has them since 23.02.
     Comments,
+    Nodes,
+    Partitions,
+    Reservations,
+    Licenses,
+    /// Remote licenses, as slurmdbd has them.
+    Resources,
+    Triggers,
+    /// The jobs of `Queue`, with their owners and sizes.
+    Owners,
+    /// Only these tell in all versions of Slurm which jobs belong to a crontab.
+    Descriptions,
+    /// `Events` with the reasons, which older exports lack.
+    Reasons,
+}
+
+/// One command of Slurm about a single job or user.
+#[derive(Clone, Copy)]
+pub(super) enum Detail<'a> {
+    Description(u32),
+    Script(u32),
+    Crontab(&'a str),
+}
+
+impl Detail<'_> {
+    /// Its file in an exported folder.
+    pub(super) fn file(self) -> String {
+        match self {
+            Self::Description(id) => format!("description-{id}"),
+            Self::Script(id) => format!("script-{id}"),
+            Self::Crontab(user) => format!("crontab-{user}"),
+        }
+    }
+
+    /// The program and its arguments.
+    pub(super) fn words(self) -> Vec<String> {
+        let line = match self {
+            Self::Description(id) => format!("scontrol show job {id}"),
+            Self::Script(id) => format!("scontrol write batch_script {id} -"),
+            Self::Crontab(user) => format!("scrontab -u {user} -l"),
+        };
+        line.split(' ').map(str::to_owned).collect()
+    }
 }
 
 impl Query {
-    pub(super) const ALL: [Self; 11] = [
+    pub(super) const REQUIRED: [Self; 11] = [
         Self::Config,
         Self::Qos,
         Self::Associations,
@@ -43,6 +85,18 @@ impl Query {
         Self::Events,
         Self::Queue,
         Self::Comments,
+    ];
+    /// Older exports lack these. The import continues without one, and says so.
+    pub(super) const OPTIONAL: [Self; 9] = [
+        Self::Nodes,
+        Self::Partitions,
+        Self::Reservations,
+        Self::Licenses,
+        Self::Resources,
+        Self::Triggers,
+        Self::Owners,
+        Self::Descriptions,
+        Self::Reasons,
     ];
 
     /// Its file in an exported folder.
@@ -63,8 +117,16 @@ impl Query {
             Self::Users => show(&format!("user cluster={cluster}")),
             Self::Wckeys => show(&format!("wckey cluster={cluster}")),
             Self::Usage => "scontrol -o show assoc_mgr flags=assoc,qos".to_owned(),
-            Self::Events => show(&format!("event cluster={cluster} start=2008-01-01")),
+            Self::Events | Self::Reasons => show(&format!("event cluster={cluster} start=2008-01-01")),
             Self::Queue => "squeue -ah -o %i".to_owned(),
+            Self::Nodes => "scontrol -a show node".to_owned(),
+            Self::Partitions => "scontrol -a show partition".to_owned(),
+            Self::Reservations => "scontrol show reservation".to_owned(),
+            Self::Licenses => "scontrol show licenses".to_owned(),
+            Self::Resources => show(&format!("resource WithClusters cluster={cluster}")),
+            Self::Triggers => "strigger --get --noheader".to_owned(),
+            Self::Owners => "squeue -ah -o %A,%T,%D,%u".to_owned(),
+            Self::Descriptions => "scontrol -ao show job".to_owned(),
         };
         line.split(' ').map(str::to_owned).collect()
     }
@@ -80,7 +142,9 @@ impl Query {
             Self::Users => "User,DefaultAccount,AdminLevel,DefaultWCKey".to_owned(),
             Self::Wckeys => "User,WCKey".to_owned(),
             Self::Events => "NodeName,TimeStart,TimeEnd,State,TRES".to_owned(),
-            Self::Config | Self::Usage | Self::Queue => String::new(),
+            Self::Reasons => format!("{},Reason", Self::Events.format()),
+            Self::Resources => "Name,Server,ServerType,Count,Allowed,Flags,Description".to_owned(),
+            _ => String::new(),
         }
     }
 

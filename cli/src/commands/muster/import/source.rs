@@ -7,7 +7,9 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use super::options::ImportOptions;
-use super::query::Query;
+use super::query::{Detail, Query};
+use super::queue::Queue;
+use super::summary::Summary;
 use super::windows::{self, Reading};
 use crate::connect::now_ms;
 
@@ -28,6 +30,8 @@ const UNTIL_FILE: &str = "until";
 pub(super) struct Source {
     place: Place,
     cluster: String,
+    /// The text of `scontrol show config`.
+    config: String,
     has_comments: bool,
     pub(super) next_job_id: u32,
     /// It has the jobs that ended before this time, seconds since the epoch.
@@ -56,17 +60,15 @@ impl Source {
                 )
             }
         };
-        let mut source = Self { place, cluster: String::new(), has_comments: false, next_job_id: 0, until_s };
-        let config = source.text(Query::Config)?;
-        let value = |key: &str| {
-            let pairs = config.lines().filter_map(|line| line.split_once('='));
-            pairs.map(|(name, value)| (name.trim(), value.trim())).find(|(name, _)| *name == key).map(|pair| pair.1)
-        };
+        let mut source =
+            Self { place, cluster: String::new(), config: String::new(), has_comments: false, next_job_id: 0, until_s };
+        source.config = source.text(Query::Config)?;
         let is_plain = |name: &&str| name.chars().all(|it| it.is_ascii_alphanumeric() || "_-.".contains(it));
         let lacks = |key: &str| format!("\"scontrol show config\" of the old site shows no valid {key}");
-        source.cluster = value("ClusterName").filter(is_plain).ok_or_else(|| lacks("ClusterName"))?.to_owned();
-        source.next_job_id = value("NEXT_JOB_ID").and_then(|id| id.parse().ok()).ok_or_else(|| lacks("NEXT_JOB_ID"))?;
-        let year = value("SLURM_VERSION").and_then(|version| version.split('.').next()?.parse::<u32>().ok());
+        source.cluster = source.setting("ClusterName").filter(is_plain).ok_or_else(|| lacks("ClusterName"))?.to_owned();
+        source.next_job_id =
+            source.setting("NEXT_JOB_ID").and_then(|id| id.parse().ok()).ok_or_else(|| lacks("NEXT_JOB_ID"))?;
+        let year = source.setting("SLURM_VERSION").and_then(|version| version.split('.').next()?.parse::<u32>().ok());
         source.has_comments = match &source.place {
             Place::Commands { .. } => year.is_some_and(|year| year >= 23),
             Place::Folder(folder) => folder.join(Query::Comments.file()).exists(),
@@ -76,6 +78,12 @@ impl Source {
 
     pub(super) fn cluster(&self) -> &str {
         &self.cluster
+    }
+
+    /// A value of the running controller. `None`: it is not set.
+    pub(super) fn setting(&self, key: &str) -> Option<&str> {
+        let mut pairs = self.config.lines().filter_map(|line| line.split_once('='));
+        pairs.find(|(name, _)| name.trim() == key).map(|(_, value)| value.trim()).filter(|value| *value != "(null)")
     }
 
     pub(super) fn is_folder(&self) -> bool {
@@ -89,22 +97,51 @@ impl Source {
         self.read_text(&query.file(), &query.words(&self.cluster))
     }
 
+    /// The text of one of [`Query::OPTIONAL`]. It is empty if it cannot be read.
+    pub(super) fn optional_text(&self, query: Query, summary: &mut Summary) -> String {
+        self.text(query).unwrap_or_else(|_| {
+            summary.leave_out("lists of Slurm that could NOT be read", query.file());
+            String::new()
+        })
+    }
+
+    pub(super) fn detail(&self, detail: Detail<'_>) -> Result<Vec<u8>, String> {
+        self.read_bytes(&detail.file(), &detail.words())
+    }
+
     pub(super) fn read_text(&self, file: &str, words: &[String]) -> Result<String, String> {
+        Ok(String::from_utf8_lossy(&self.read_bytes(file, words)?).replace("\r\n", "\n"))
+    }
+
+    fn read_bytes(&self, file: &str, words: &[String]) -> Result<Vec<u8>, String> {
         self.read(file, words, |output| {
             let mut bytes = Vec::new();
             match output.take(TEXT_BYTES_MAX).read_to_end(&mut bytes).map_err(|why| why.to_string())? as u64 {
                 TEXT_BYTES_MAX => Err(format!("{file}: more than {TEXT_BYTES_MAX} bytes")),
-                _ => Ok(String::from_utf8_lossy(&bytes).replace("\r\n", "\n")),
+                _ => Ok(bytes),
             }
         })
     }
 
     /// Only its owner may read the folder: it names the jobs of all users.
-    pub(super) fn export(&self, folder: &Path, since_s: u64) -> Result<(), String> {
+    pub(super) fn export(&self, folder: &Path, since_s: u64, is_last: bool) -> Result<(), String> {
         let failed = |why: io::Error| format!("{}: {why}", folder.display());
         DirBuilder::new().mode(0o700).create(folder).map_err(failed)?;
-        for query in Query::ALL {
+        for query in Query::REQUIRED {
             fs::write(folder.join(query.file()), self.text(query)?).map_err(failed)?;
+        }
+        // The command has printed its error, and the import names each file that is missing.
+        for query in Query::OPTIONAL {
+            if let Ok(text) = self.text(query) {
+                fs::write(folder.join(query.file()), text).map_err(failed)?;
+            }
+        }
+        if is_last {
+            for detail in Queue::read(self, &mut Summary::default()).details() {
+                if let Ok(bytes) = self.detail(detail) {
+                    fs::write(folder.join(detail.file()), bytes).map_err(failed)?;
+                }
+            }
         }
         let mut file = BufWriter::new(File::create(folder.join(JOBS_FILE)).map_err(failed)?);
         let mut has_heading = false;
@@ -147,7 +184,12 @@ impl Source {
         }
         let status = child.wait().map_err(|why| why.to_string())?;
         let taken = taken?;
-        if status.success() { Ok(taken) } else { Err(format!("Slurm's {} failed with {status}", words[0])) }
+        let has_no_trigger = words[0] == "strigger" && status.code() == Some(1);
+        if status.success() || has_no_trigger {
+            Ok(taken)
+        } else {
+            Err(format!("Slurm's {} failed with {status}", words[0]))
+        }
     }
 }
 

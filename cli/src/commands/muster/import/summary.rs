@@ -11,8 +11,9 @@ use crate::connect::to_stderr;
 /// Names under one heading. Of further ones only the number is printed.
 const NAMES_MAX: usize = 1_000;
 const PROGRESS_EVERY: Duration = Duration::from_millis(200);
-const NEVER: &str =
-    "Never imported: reservations, triggers, crontabs, transactions, remote licenses, scripts of jobs, and energy.\n";
+const NEVER: &str = "Never imported: transactions, scripts of ended jobs, and energy.\n";
+/// The heading of the commands that the last import prints.
+pub(super) const REMOVAL: &str = "Now run these commands of SLURM, so that nothing acts twice";
 
 /// See the module.
 #[derive(Default)]
@@ -20,17 +21,28 @@ pub(super) struct Summary {
     taken: Vec<Vec<String>>,
     /// By heading: names, and how many more there were.
     left_out: BTreeMap<String, (BTreeSet<String>, u64)>,
+    /// Whole lines by heading, most of them for the operator to copy.
+    sections: BTreeMap<&'static str, Vec<String>>,
+    pub(super) has_refusals: bool,
 }
 
 impl Summary {
     pub(super) fn add(&mut self, what: &str, result: String) {
-        self.taken.push(vec![format!("  {what}:"), result]);
+        self.taken.push(vec![format!("  {what}:"), printable(&result)]);
+    }
+
+    pub(super) fn add_line(&mut self, heading: &'static str, line: impl AsRef<str>) {
+        self.sections.entry(heading).or_default().push(printable(line.as_ref()));
+    }
+
+    pub(super) fn refuse(&mut self, what: &str, why: &str) {
+        self.has_refusals = true;
+        self.add_line("FAILED", format!("{what}: {why}"));
     }
 
     pub(super) fn leave_out(&mut self, heading: impl Into<String>, name: impl AsRef<str>) {
         let (names, more) = self.left_out.entry(heading.into()).or_default();
-        // Users choose some of these names, and a terminal obeys control characters.
-        let name: String = name.as_ref().chars().filter(|letter| !letter.is_control()).take(100).collect();
+        let name: String = printable(name.as_ref()).chars().take(100).collect();
         match names.len() < NAMES_MAX {
             true => _ = names.insert(name),
             false => *more += u64::from(!names.contains(&name)),
@@ -48,8 +60,17 @@ impl Summary {
             let more = if *more == 0 { String::new() } else { format!(", and {more} more") };
             text += &format!("  {heading}: {}{more}\n", names.iter().cloned().collect::<Vec<_>>().join(", "));
         }
-        text + NEVER
+        text += NEVER;
+        for (heading, lines) in &self.sections {
+            text += &format!("{heading}:\n  {}\n", lines.join("\n  "));
+        }
+        text
     }
+}
+
+/// Users choose some of these texts, and a terminal obeys control characters.
+fn printable(text: &str) -> String {
+    text.replace(char::is_control, "")
 }
 
 /// One line on a terminal, which is removed at the end.

@@ -1,0 +1,123 @@
+//! Drains and comments of nodes. A node follows Slurm until it joins, and is never changed afterwards.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use muster_dialect::hostlist;
+use muster_proto::durable::NodeRow;
+use muster_proto::import::LEFT_TO_SLURM;
+
+use super::shown::{Listings, Shown};
+use super::source::Source;
+use super::summary::Summary;
+use super::target::Target;
+
+/// The reason in Slurm of a node that moves to Muster.
+pub(super) const LEFT_TO_MUSTER: &str = "muster";
+/// Slurm says this of each node whose slurmd was stopped, so it does not mean that the node is broken.
+const SILENT: &str = "Not responding";
+const LABELS: [&str; 4] = ["Comment", "Extra", "InstanceId", "InstanceType"];
+
+pub(super) fn import(nodes: &Listings, source: &Source, target: &Target, summary: &mut Summary) -> Result<(), String> {
+    let mut updates: BTreeMap<Vec<String>, Vec<String>> = BTreeMap::new();
+    let mut moved = Vec::new();
+    for info in target.nodes()? {
+        let row = info.row.unwrap_or_default();
+        let Some((old, own)) = nodes.slurm.get(&row.name).zip(nodes.muster.get(&row.name)) else { continue };
+        let has_joined = row.registered_ms != 0;
+        if reason(old) == LEFT_TO_MUSTER || (has_joined && !info.is_in_slurm) {
+            moved.push(row.name.clone());
+        }
+        if ![old.get("AvailableFeatures"), own.get("ActiveFeatures")].contains(&old.get("ActiveFeatures")) {
+            summary.leave_out(format!("ActiveFeatures={}", old.get("ActiveFeatures")), &row.name);
+        }
+        let labels = LABELS.iter().filter(|key| !old.get(key).is_empty() && old.get(key) != own.get(key));
+        let mut settings: Vec<String> = labels.map(|key| format!("{key}={}", old.get(key))).collect();
+        if has_joined {
+            name_differences(old, &row, &settings, summary);
+            continue;
+        }
+        if reason(old) == SILENT {
+            summary.leave_out("the state of nodes that do not answer Slurm", &row.name);
+        }
+        settings.extend(state_change(old, &row, info.cloud));
+        if !settings.is_empty() {
+            updates.entry(settings).or_default().push(row.name);
+        }
+    }
+    for (settings, names) in updates {
+        let names = hostlist::fold_sorted(&names);
+        let command = ["scontrol".to_owned(), "update".to_owned(), format!("NodeName={names}")];
+        target.change(&[&command[..], &settings[..]].concat()).map_err(|why| format!("node {names}: {why}"))?;
+        summary.add("node", format!("{names} {}", settings.join(" ")));
+    }
+    ask_for_exclusion(source, moved, summary);
+    Ok(())
+}
+
+/// The words for `scontrol update` of a node that has not joined.
+fn state_change(old: &Shown, row: &NodeRow, is_cloud: bool) -> Vec<String> {
+    let wanted = match fault(old) {
+        Some(reason) => reason,
+        // A node that was broken before its move keeps that reason.
+        None if is_out_of_service(old) && reason(old) == LEFT_TO_MUSTER => return Vec::new(),
+        // Power saving would start it for a job.
+        None if is_cloud || row.epoch != 0 => LEFT_TO_SLURM,
+        None if row.drain && row.reason != LEFT_TO_SLURM && !is_out_of_service(old) => {
+            return vec!["State=UNDRAIN".to_owned()];
+        }
+        None => return Vec::new(),
+    };
+    if row.drain && row.reason == wanted {
+        return Vec::new();
+    }
+    // DOWN would end with the first registration, under ReturnToService=2.
+    vec!["State=DRAIN".to_owned(), format!("Reason={wanted}")]
+}
+
+fn name_differences(old: &Shown, row: &NodeRow, labels: &[String], summary: &mut Summary) {
+    const HEADING: &str = "Slurm's state of nodes that have joined";
+    for label in labels {
+        summary.leave_out(HEADING, format!("{} {label}", row.name));
+    }
+    if let Some(reason) = fault(old).filter(|reason| *reason != row.reason) {
+        summary.leave_out(HEADING, format!("{} Reason={reason}", row.name));
+    }
+    if !is_out_of_service(old) && !row.drain {
+        summary.add_line("These nodes are in service in both systems. Drain each in one of them", &row.name);
+    }
+}
+
+/// Slurm calls its `SuspendProgram` for drained and DOWN nodes too.
+fn ask_for_exclusion(source: &Source, mut moved: Vec<String>, summary: &mut Summary) {
+    if source.setting("SuspendProgram").is_none() {
+        return;
+    }
+    // The names before a count, as in `n[1-4]:2`, are not all excluded.
+    let certain = source.setting("SuspendExcNodes").and_then(|list| list.rsplit(':').next()).unwrap_or_default();
+    let excluded = BTreeSet::from_iter(hostlist::parse(certain).unwrap_or_default());
+    moved.retain(|name| !excluded.contains(name));
+    let names = if moved.is_empty() { "NODES".to_owned() } else { hostlist::fold_sorted(&moved) };
+    let heading =
+        "Slurm's SuspendProgram would switch off nodes that move. Add them to this line of Slurm's slurm.conf";
+    summary.add_line(heading, format!("SuspendExcNodes={names}"));
+}
+
+/// Why Slurm gives the node no jobs, unless the move is the cause.
+fn fault(old: &Shown) -> Option<&str> {
+    match reason(old) {
+        _ if !is_out_of_service(old) => None,
+        LEFT_TO_MUSTER | SILENT => None,
+        "" => Some("out of service in Slurm"),
+        reason => Some(reason),
+    }
+}
+
+fn is_out_of_service(old: &Shown) -> bool {
+    ["DRAIN", "DOWN", "FAIL"].iter().any(|state| old.has("State", state))
+}
+
+/// Without `[root@TIME]`.
+fn reason(old: &Shown) -> &str {
+    let text = old.get("Reason");
+    text.rsplit_once(" [").map_or(text, |(reason, _)| reason)
+}
