@@ -14,6 +14,7 @@ mod protection;
 mod restart;
 mod run;
 mod sackd;
+mod slurm_steps;
 mod sockets;
 mod trials;
 

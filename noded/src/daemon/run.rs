@@ -31,7 +31,7 @@ use super::configuration::{Configuration, config_store, slurm_conf};
 use super::flags::{Command, Flags, version};
 use super::follower::{Follower, OwnFiles, Progress};
 use super::restart::{Invocation, is_restarted};
-use super::{device_tasks, hardware_line, joined, late_host, log, protection, trials};
+use super::{device_tasks, hardware_line, joined, late_host, log, protection, slurm_steps, trials};
 
 /// A daemon without a journal could not remember what it did.
 const JOURNAL_FAILED: &str =
@@ -119,6 +119,9 @@ fn run(flags: &Flags) -> Result<()> {
             return Err(why);
         }
         warn!("{why:#}: this daemon runs without one");
+    }
+    if slurm_steps::owns_machine(flags, &path) && !is_restarted() {
+        slurm_steps::await_end(&spool.path);
     }
     let mut runtime = tokio::runtime::Builder::new_current_thread();
     // Health checks use a thread more often than that, so it stays while jobs use up all processes.

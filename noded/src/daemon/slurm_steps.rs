@@ -1,0 +1,89 @@
+//! Keeps a node that comes from Slurm out of the cluster until Slurm's steps there have ended.
+//!
+//! Those steps outlive slurmd. The daemon waits before it registers, because a drain would arrive after the first job, and
+//! because both systems use the same cgroups.
+
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use muster_channel::{Home, SITE_CONF};
+use tracing::{info, warn};
+
+use super::flags::Flags;
+use super::run::sd_notify;
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Whether this daemon has the whole machine. Trial clusters, private clusters and benchmarks share it with Slurm on
+/// purpose: they are not root, or name their nodes and have a configuration of their own.
+pub(super) fn owns_machine(flags: &Flags, slurm_conf: &Path) -> bool {
+    let is_joined_copy = std::env::var_os("MUSTER_HOME").is_none() && slurm_conf == Home::of_host().conf_copy();
+    let is_of_host = is_joined_copy || slurm_conf == Path::new(SITE_CONF);
+    rustix::process::geteuid().is_root() && (is_of_host || flags.node_name.is_none())
+}
+
+/// Blocks: it reads /proc, until no step of Slurm is left. SIGTERM ends the daemon meanwhile.
+pub(super) fn await_end(spool: &Path) {
+    // Muster's own steps need their daemon.
+    if fs::read_dir(spool.join("steps")).is_ok_and(|mut steps| steps.next().is_some()) {
+        return;
+    }
+    let steps = running_steps();
+    if steps.is_empty() {
+        return;
+    }
+    let why = format!("this node registers when these steps of Slurm have ended: {}", steps.join(" "));
+    warn!("{why}");
+    // systemd would give up on a start that takes hours.
+    sd_notify(&format!("READY=1\nSTATUS={why}"));
+    while !running_steps().is_empty() {
+        std::thread::sleep(POLL_INTERVAL);
+    }
+    info!("the steps of Slurm have ended");
+    sd_notify("STATUS=");
+}
+
+/// Blocks: it reads /proc.
+fn running_steps() -> Vec<String> {
+    let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
+    processes.filter_map(|process| slurm_step_of(&process.path())).collect()
+}
+
+/// Blocks: it reads the files of a process.
+fn slurm_step_of(process: &Path) -> Option<String> {
+    let status = fs::read_to_string(process.join("status")).ok()?;
+    // Any user can give a process this name.
+    if !status.starts_with("Name:\tslurmstepd") || !status.contains("\nUid:\t0\t") {
+        return None;
+    }
+    // A container with a network of its own is another node.
+    if fs::read_link(process.join("ns/net")).ok() != fs::read_link("/proc/self/ns/net").ok() {
+        return None;
+    }
+    step_in_title(&fs::read_to_string(process.join("cmdline")).ok()?).map(str::to_owned)
+}
+
+/// Slurm's title ends with the step. The supervisors of every release of Muster have the arguments `stepd DIR` after it.
+fn step_in_title(command_line: &str) -> Option<&str> {
+    command_line.trim_end_matches(['\0', ' ']).strip_prefix("slurmstepd: [")?.strip_suffix(']')
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_step_of_slurm_counts() {
+        assert_eq!(step_in_title("slurmstepd: [6.batch]\0\0\0"), Some("6.batch"));
+        assert_eq!(step_in_title("slurmstepd: [6.0] /usr/sbin/muster-noded\0stepd\0/spool/steps/6.1.0\0"), None);
+        assert_eq!(step_in_title("/usr/sbin/slurmstepd\0infinity\0"), None);
+    }
+
+    #[test]
+    fn a_named_node_with_its_own_configuration_shares_the_machine() {
+        let flags = Flags { node_name: Some("n1".to_owned()), ..Flags::default() };
+        assert!(!owns_machine(&flags, Path::new("/tmp/trial/slurm.conf")));
+        assert_eq!(owns_machine(&flags, Path::new(SITE_CONF)), rustix::process::geteuid().is_root());
+    }
+}
