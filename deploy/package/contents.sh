@@ -42,10 +42,12 @@ fill_trees() {
   put muster-node usr/lib/systemd/system/slurmstepd.scope.d "$here/systemd/scope-order.conf"
   put muster-node usr/lib/systemd/system/muster-.scope.d "$here/systemd/scope-order.conf"
   local page name
-  mkdir -p "$WORK/muster-client/usr/bin"
+  mkdir -p "$WORK/muster-client/usr/bin" "$WORK/muster/usr/lib/muster/bin"
   for page in "$MANUALS"/man/man1/s*.1; do
     name=$(basename "$page" .1)
     ln -s muster "$WORK/muster-client/usr/bin/$name"
+    # `muster env` names this folder.
+    ln -s ../../../bin/muster "$WORK/muster/usr/lib/muster/bin/$name"
     put_manuals muster-client "$name"
   done
   put_slurms_name slurmctld muster-controller

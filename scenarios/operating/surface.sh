@@ -153,6 +153,9 @@ snapshot resume --why test
 import slurm --from missing --delete --dry-run
 import slurm --via false --bin missing --since now --export export
 import slurm --via false --cluster old
+import slurm --from missing --last
+env
+env --slurm
 simulate trace --json --conf site/slurm.conf --with KillWait=9 --html page
 simulate trace --sacctmgr version
 erase-user gone --uid 4242 --yes

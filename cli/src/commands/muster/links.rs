@@ -52,7 +52,7 @@ pub(super) fn failure_at(path: &Path) -> impl Fn(io::Error) -> String {
     move |error| format!("{}: {}", path.display(), os_error(&error))
 }
 
-fn is_same_file(one: &Path, other: &Path) -> bool {
+pub(super) fn is_same_file(one: &Path, other: &Path) -> bool {
     let id = |path: &Path| path.metadata().ok().map(|found| (found.dev(), found.ino()));
     id(one).is_some_and(|found| Some(found) == id(other))
 }

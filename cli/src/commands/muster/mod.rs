@@ -14,6 +14,7 @@ mod config;
 mod dev;
 mod doctor;
 mod drain;
+mod env;
 mod erase_user;
 mod fence;
 mod fence_text;
@@ -59,7 +60,7 @@ const VERSION: &[Subcommand] = &[Subcommand::new("version", |_| print(&format!("
 
 /// All subcommands, under the headings and in the order of `muster --help`.
 const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
-    ("For users", &[why::SUBCOMMANDS, watch::SUBCOMMANDS, web::SUBCOMMANDS, VERSION]),
+    ("For users", &[why::SUBCOMMANDS, watch::SUBCOMMANDS, web::SUBCOMMANDS, env::SUBCOMMANDS, VERSION]),
     ("For group leaders", &[waste::SUBCOMMANDS]),
     (
         "For operators, daily work",

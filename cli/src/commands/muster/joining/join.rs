@@ -46,7 +46,11 @@ pub(super) fn join(token: &JoinToken, name: &str, start: bool) -> Result<String,
         REPORTER.info(&format!("{why}\nthis host has joined before, and keeps its role"));
     }
     if Path::new(SITE_CONF).exists() && news.identity && !applicant.home.pair(Role::Replica).0.exists() {
-        REPORTER.info(&format!("{SITE_CONF} exists, and is read instead of the cluster's copy. You can remove it"));
+        let advice = match enrolled.node.is_empty() {
+            true => "While Slurm's users need it, select Muster with: eval \"$(muster env)\"",
+            false => "If it is Slurm's, rename it, and restart muster-noded",
+        };
+        REPORTER.info(&format!("{SITE_CONF} exists, and is read instead of the cluster's copy. {advice}"));
     }
     if start {
         start_units(enrolled, news)?;
