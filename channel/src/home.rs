@@ -30,6 +30,14 @@ const HOME: &str = "/var/lib/muster";
 /// The slurm.conf of a site that keeps its own files.
 pub const SITE_CONF: &str = "/etc/slurm/slurm.conf";
 
+/// The variable with which `muster inside` names its private folder to its daemons.
+pub const INSIDE_VARIABLE: &str = "MUSTER_INSIDE";
+
+/// Returns the private folder of the cluster, if this daemon or supervisor runs for `muster inside`.
+pub fn inside_folder() -> Option<PathBuf> {
+    std::env::var_os(INSIDE_VARIABLE).filter(|path| !path.is_empty()).map(PathBuf::from)
+}
+
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Home(PathBuf);

@@ -54,7 +54,7 @@ pub use files::{
     OddBytes, open_with_directories, read_configuration, read_optional_configuration, read_text, read_text_file,
 };
 pub use groups::{group_id, group_name};
-pub use home::{Home, SITE_CONF, replace_file};
+pub use home::{Home, INSIDE_VARIABLE, SITE_CONF, inside_folder, replace_file};
 pub use names::{Names, controller_audience};
 pub use network::{AllAddresses, BoxFuture, BoxStream, Listener, Net, Tcp, listen_host, listen_unix, look_up};
 pub use peers::peer::Peer;

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 
 use sha2::{Digest, Sha256};
 
+use crate::home::inside_folder;
+
 const RUN: &str = "/run/muster";
 
 /// The folder of one daemon.
@@ -36,7 +38,11 @@ impl RunFolder {
 }
 
 pub(super) fn of_cluster(cluster: &str) -> PathBuf {
-    Path::new(RUN).join(cluster)
+    match inside_folder() {
+        // A daemon signs for everybody who can reach its socket. Only the owner can enter this folder.
+        Some(folder) => folder.join("run"),
+        None => Path::new(RUN).join(cluster),
+    }
 }
 
 /// The sockets below the folder of a cluster, also those of daemons that have ended.

@@ -9,6 +9,7 @@ use std::fs;
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use muster_channel::inside_folder;
 use nix::sched::{CpuSet, sched_getaffinity, sched_setaffinity};
 use nix::unistd::Pid;
 
@@ -71,7 +72,9 @@ fn known() -> MutexGuard<'static, Known> {
 }
 
 fn read(unit: SocketUnit) -> Vec<Thread> {
-    let mut threads = hwloc::threads(unit).filter(|threads| !threads.is_empty()).unwrap_or_else(|| from_kernel(unit));
+    // hwloc would also list the threads that the outer system has given to other jobs.
+    let listed = if inside_folder().is_some() { None } else { hwloc::threads(unit) };
+    let mut threads = listed.filter(|threads| !threads.is_empty()).unwrap_or_else(|| from_kernel(unit));
     threads.sort();
     threads
 }
@@ -116,12 +119,14 @@ fn from_kernel(unit: SocketUnit) -> Vec<Thread> {
 }
 
 /// The online threads in the cpuset of this process: what the kernel grants if it is asked for all. As in hwloc, a
-/// narrower affinity of the daemon does not count.
+/// narrower affinity of the daemon does not count, except in `muster inside`, where it is the share of the outer job.
 fn cpuset() -> nix::Result<Vec<u32>> {
     let (own, mut all) = (Pid::from_raw(0), CpuSet::new());
     (0..CpuSet::count()).try_for_each(|number| all.set(number))?;
     let before = sched_getaffinity(own)?;
-    sched_setaffinity(own, &all)?;
+    if inside_folder().is_none() {
+        sched_setaffinity(own, &all)?;
+    }
     let granted = sched_getaffinity(own)?;
     sched_setaffinity(own, &before)?;
     Ok((0..CpuSet::count()).filter(|number| granted.is_set(*number) == Ok(true)).map(|number| number as u32).collect())

@@ -1,5 +1,6 @@
 //! The GPUs that each task of a step sees. Sources: srun(1), and Slurm's GRES guide.
 
+use muster_channel::inside_folder;
 use muster_dialect::step::StepId;
 use muster_dialect::tres::{GPU, GpuBind, MPS, SHARD, is_part_of_gpu};
 use muster_dialect::variables::{GPUS_ON_NODE, STEP_GPUS, VISIBLE_GPUS};
@@ -138,6 +139,9 @@ impl StepGpus {
         if !gpus.is_empty() {
             env.insert(self.listed_in.to_owned(), list(gpus, Gpu::index));
         }
+        if inside_folder().is_some() {
+            return set_within_outer_job(env, gpus);
+        }
         for (bit, name) in VISIBLE_GPUS.into_iter().enumerate() {
             if gpus.iter().any(|gpu| gpu.device.variables & (1 << bit) != 0) {
                 env.insert(name.to_owned(), list(gpus, Gpu::visible));
@@ -164,6 +168,19 @@ impl Gpu {
 
     fn visible(&self) -> String {
         if self.device.uuid.is_empty() { self.number.to_string() } else { self.device.uuid.clone() }
+    }
+}
+
+/// In `muster inside`, an index is a position in this process's own variables, which the outer job has set. A step
+/// without GPUs gets empty variables, because a library without its variable would use the GPUs of other jobs.
+fn set_within_outer_job(env: &mut Environment, gpus: &[Gpu]) {
+    for name in VISIBLE_GPUS {
+        let Ok(outer) = std::env::var(name) else {
+            env.remove(name);
+            continue;
+        };
+        let own: Vec<&str> = gpus.iter().filter_map(|gpu| outer.split(',').nth(gpu.device.index as usize)).collect();
+        env.insert(name.to_owned(), own.join(","));
     }
 }
 
