@@ -27,7 +27,7 @@ step() {
   each "$1" sh_on "${2/TOKEN/${3:-}}"
 }
 
-alice() { on login1 setpriv --reuid alice --regid alice --init-groups env -C /home/alice "$@"; }
+alice() { on login1 setpriv --reuid alice --regid alice --init-groups env -C /home/alice HOME=/home/alice "$@"; }
 
 # What a site has before it installs Muster: names, users, and munge with one key.
 prepare_host() {

@@ -1,0 +1,70 @@
+#!/bin/bash
+# The import takes or names what only the running slurmctld knows, and never changes a node that has joined.
+# docs/operating/move-from-slurm.md. The lists have the form of Slurm 26.05. deploy/move-in tests a whole move.
+HERE=$(dirname "$(readlink -f "$0")")
+. "$HERE/../lib/scenario.sh"
+start_site policy ScronParameters=enable
+EDITOR="sed -i \\\$aNodeName=m[1-3]" must muster config edit --why test
+cp -r "$HERE/old-site/later" old
+echo 1714521600 >old/until
+: >old/events
+sed -i 's,^SuspendProgram .*,SuspendProgram = /off,' old/config
+
+# node NAME STATE REASON [LINE]
+node() { printf 'NodeName=%s\n   State=%s\n   Reason=%s [root@1]\n   %s\n\n' "$1" "$2" "$3" "${4:-}"; }
+# reservation NAME START NODES FLAGS: it lasts two hours.
+reservation() {
+  local start
+  start=$(date -d "$2" +%s)
+  printf 'ReservationName=%s StartTime=%s EndTime=%s\n   Nodes=%s Flags=%s\n   Users=alice\n' "$1" "$start" $((start + 7200)) "$3" "$4"
+}
+drains() { scontrol -o show node | sed -n 's/^NodeName=\([^ ]*\).* Reason=\(.*\) \[.*/\1 \2/p' | one_line; }
+
+{
+  node n1 DOWN gone Weight=7
+  node m1 IDLE+DRAIN 'bad DIMM a=b' 'Comment=rack 4'
+  node m2 DOWN fan
+  node m3 IDLE+DRAIN muster
+} >old/nodes
+printf 'PartitionName=main\n   AllowAccounts=physics Default=YES\n' >old/partitions
+{
+  reservation daily '-1 hour' m1 DAILY,SPEC_NODES
+  reservation cores '-1 hour' n2 SPEC_NODES
+  echo '     NodeName=n2 CoreIDs=0-1 CoreCnt=2'
+  reservation stop '-1 hour' 'n[1-4]' MAINT,ALL_NODES
+} >old/reservations
+printf '%s\n' '1 node n1 down 20 root PERM /bin/echo a b' '2 node * up 0 bob /bin/true' '3 node * up 0 root /bin/false' >old/triggers
+printf '%s\n' 5017,PENDING,3,alice 5016,PENDING,1,bob >old/owners
+echo 'JobId=5016 CronJob=Yes Partition=main' >old/descriptions
+echo '0 3 29 2 * true' >old/crontab-bob
+echo JobId=5017 >old/description-5017
+echo '#!/bin/sh' >old/script-5017
+
+must muster import slurm --from old --last --dry-run
+expect '' "$(drains; strigger --get; scrontab -u bob -l 2>/dev/null; find . -name 'slurm-jobs-*')" "after a dry run"
+
+must muster import slurm --from old
+for part in 'NodeName=n1 Weight=7' 'PartitionName=main AllowAccounts=physics' 'n1 Reason=gone' 'SuspendExcNodes=m3,n1' \
+  'part of the move: stop' '3, for job 5017' 'crontabs, until --last: bob' 'NOT be read: licenses'; do
+  expect_part "$part" "$OUT" "the summary"
+done
+expect 'm1 bad DIMM a=b / m2 fan' "$(drains)" "drains"
+expect_part 'Comment=rack 4' "$(scontrol show node m1)"
+expect 'cores / daily' "$(scontrol -o show reservation | sed 's/^[^=]*=//; s/ .*//' | sort | one_line)" "reservations, after $OUT"
+expect_part 'job 5017 belongs to Slurm' "$(words sbatch -d afterany:5017 --wrap true)"
+expect_part 'm[1-3]: left to Slurm' "$(muster doctor --no-jobs)"
+
+# m1 moves while it is broken, and m2 was repaired. The last import can be repeated.
+{ node m1 IDLE+DRAIN muster && node m2 IDLE ''; } >old/nodes
+must muster import slurm --from old --last
+as alice cmp old/script-5017 slurm-jobs-*/alice/5017.sh || wrong "the script was not saved for its owner"
+must muster import slurm --from old --last
+expect_match '.*--clear --id=1.*scrontab -u bob -r.*scancel --state=PENDING 5017.*' "$OUT" "the commands for Slurm"
+expect 'm1 bad DIMM a=b' "$(drains)" "drains at the end"
+expect '1 node n1 down 20 root PERM /bin/echo a b' "$(words strigger --get --noheader)" "triggers"
+must sbatch -d afterany:5017 --wrap true
+
+# A crontab that its owner has written in Muster stays.
+echo '0 4 29 2 * true' >old/crontab-bob
+run muster import slurm --from old --last
+expect '1 0 3 29 2 * true' "$RC $(scrontab -u bob -l)" "another crontab"
