@@ -16,7 +16,7 @@ node() { printf 'NodeName=%s\n   State=%s\n   Reason=%s [root@1]\n   %s\n\n' "$1
 reservation() {
   local start
   start=$(date -d "$2" +%s)
-  printf 'ReservationName=%s StartTime=%s EndTime=%s\n   Nodes=%s Flags=%s\n   Users=alice\n' "$1" "$start" $((start + 7200)) "$3" "$4"
+  printf 'ReservationName=%s StartTime=%s EndTime=%s\n   Nodes=%s Flags=%s\n   Users=alice State=ACTIVE\n' "$1" "$start" $((start + 7200)) "$3" "$4"
 }
 drains() { scontrol -o show node | sed -n 's/^NodeName=\([^ ]*\).* Reason=\(.*\) \[.*/\1 \2/p' | one_line; }
 
@@ -29,8 +29,8 @@ drains() { scontrol -o show node | sed -n 's/^NodeName=\([^ ]*\).* Reason=\(.*\)
 printf 'PartitionName=main\n   AllowAccounts=physics Default=YES\n' >old/partitions
 {
   reservation daily '-1 hour' m1 DAILY,SPEC_NODES
-  reservation cores '-1 hour' n2 SPEC_NODES
-  echo '     NodeName=n2 CoreIDs=0-1 CoreCnt=2'
+  reservation cores '-1 hour' 'n[2-3]' SPEC_NODES
+  printf '     NodeName=%s CoreIDs=%s\n' n2 0-1 n3 0,2-3
   reservation stop '-1 hour' 'n[1-4]' MAINT,ALL_NODES
 } >old/reservations
 printf '%s\n' '1 node n1 down 20 root PERM /bin/echo a b' '2 node * up 0 bob /bin/true' '3 node * up 0 root /bin/false' >old/triggers
@@ -51,6 +51,7 @@ done
 expect 'm1 bad DIMM a=b / m2 fan' "$(drains)" "drains"
 expect_part 'Comment=rack 4' "$(scontrol show node m1)"
 expect 'cores / daily' "$(scontrol -o show reservation | sed 's/^[^=]*=//; s/ .*//' | sort | one_line)" "reservations, after $OUT"
+expect_part CoreCnt=5 "$(scontrol show reservation cores)"
 expect_part 'job 5017 belongs to Slurm' "$(words sbatch -d afterany:5017 --wrap true)"
 expect_part 'm[1-3]: left to Slurm' "$(muster doctor --no-jobs)"
 

@@ -56,7 +56,7 @@ pub(super) fn of_licenses(licenses: &Listings, summary: &mut Summary) {
 /// `KEY=VALUE …` with Slurm's values, for the compared keys that differ. `None`: there is none.
 pub(super) fn settings(old: &Shown, own: Option<&Shown>, is_compared: impl Fn(&str) -> bool) -> Option<String> {
     let mut words = Vec::new();
-    for (key, value) in old.0.iter().filter(|(key, _)| is_compared(key)) {
+    for (key, value) in old.values.iter().filter(|(key, _)| is_compared(key)) {
         let is_same = match own {
             None => value.is_empty() || DEFAULTS.contains(&value.as_str()),
             // Each version of Slurm shows other switches.

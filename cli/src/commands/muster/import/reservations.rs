@@ -1,5 +1,7 @@
 //! Creates Slurm's reservations, on the nodes that they have there. One that exists is only compared.
 
+use muster_dialect::hostlist;
+
 use super::differences;
 use super::nodes::LEFT_TO_MUSTER;
 use super::query::Query;
@@ -68,10 +70,14 @@ fn command(name: &str, old: &Shown, read_s: u64) -> Vec<String> {
     } else if !old.get("Nodes").is_empty() {
         words.push(format!("Nodes={}", old.get("Nodes")));
     }
-    if !old.get("CoreIDs").is_empty() {
-        words.push(format!("CoreCnt={}", old.get("CoreCnt")));
+    if !old.cores.is_empty() {
+        let counts: Vec<String> = old.cores.iter().map(|ids| count(ids).to_string()).collect();
+        words.push(format!("CoreCnt={}", counts.join(",")));
     }
-    let flags: Vec<&str> = old.get("Flags").split(',').filter(|flag| !DERIVED_FLAGS.contains(flag)).collect();
+    let mut flags: Vec<&str> = old.get("Flags").split(',').filter(|flag| !DERIVED_FLAGS.contains(flag)).collect();
+    if repeats(old) && old.get("State") == "ACTIVE" {
+        flags.push("FORCE_START");
+    }
     if !flags.is_empty() {
         words.push(format!("Flags={}", flags.join(",")));
     }
@@ -85,8 +91,16 @@ fn times(old: &Shown, read_s: u64) -> [String; 2] {
         let minutes = start_s.saturating_sub(read_s) / 60;
         return [format!("StartTime=now+{minutes}minutes"), format!("Duration={}", old.get("Duration"))];
     }
-    // A repeated reservation has to keep its time of day and its length.
-    let repeats = ["HOURLY", "DAILY", "WEEKDAY", "WEEKEND", "WEEKLY"].iter().any(|flag| old.has("Flags", flag));
-    let start = if start_s * 1_000 < now_ms() && !repeats { "now".to_owned() } else { local(start_s * 1_000) };
+    let start = if start_s * 1_000 < now_ms() && !repeats(old) { "now".to_owned() } else { local(start_s * 1_000) };
     [format!("StartTime={start}"), format!("EndTime={}", local(end_s * 1_000))]
+}
+
+/// Such a reservation has to keep its time of day and its length, also if it has begun.
+fn repeats(old: &Shown) -> bool {
+    ["HOURLY", "DAILY", "WEEKDAY", "WEEKEND", "WEEKLY"].iter().any(|flag| old.has("Flags", flag))
+}
+
+/// The number of ids in `0-3,8`.
+fn count(ids: &str) -> usize {
+    hostlist::parse(&format!("core[{ids}]")).map_or(0, |cores| cores.len())
 }

@@ -12,7 +12,11 @@ const FREE_TEXT: [&str; 4] = ["Reason", "Comment", "Extra", "OS"];
 
 /// One node, partition, reservation or license.
 #[derive(Debug, Default)]
-pub(super) struct Shown(pub(super) BTreeMap<String, String>);
+pub(super) struct Shown {
+    pub(super) values: BTreeMap<String, String>,
+    /// A reservation of cores has `CoreIDs` for each of its nodes.
+    pub(super) cores: Vec<String>,
+}
 
 /// One list of both systems, by name.
 #[derive(Default)]
@@ -30,7 +34,7 @@ impl Listings {
 impl Shown {
     /// Empty if the key is absent or has no value.
     pub(super) fn get(&self, key: &str) -> &str {
-        self.0.get(key).map_or("", String::as_str)
+        self.values.get(key).map_or("", String::as_str)
     }
 
     /// Whether a list such as `IDLE+DRAIN` or `MAINT,DAILY` has this word.
@@ -43,7 +47,10 @@ impl Shown {
         let words = if is_free { vec![line] } else { line.split(' ').collect() };
         for (key, value) in words.into_iter().filter_map(|word| word.split_once('=')) {
             let value = if matches!(value, "(null)" | "N/A") { "" } else { value };
-            self.0.entry(key.to_owned()).or_insert_with(|| value.to_owned());
+            if key == "CoreIDs" {
+                self.cores.push(value.to_owned());
+            }
+            self.values.entry(key.to_owned()).or_insert_with(|| value.to_owned());
         }
     }
 }
