@@ -155,14 +155,20 @@ fn value(letter: char, job: &PatternJob<'_>, place: &PatternPlace<'_>) -> Option
         's' => Value::Text(place.step.to_string()),
         't' => Value::Number(place.task),
         'u' => Value::Text(file_name(job.user)),
-        'x' => Value::Text(file_name(job.name)),
+        'x' => Value::Text(relative_path(job.name)),
         _ => return None,
     })
 }
 
+/// A job's name may have directories, but only below the place of `%x`.
+fn relative_path(name: &str) -> String {
+    let leads_down = name.split('/').all(|part| !matches!(part, "" | "." | ".."));
+    if leads_down { name.to_owned() } else { file_name(name) }
+}
+
 /// A name that others chose must not lead out of the directory.
 fn file_name(name: &str) -> String {
-    name.replace('/', "_")
+    if name == ".." { "__".to_owned() } else { name.replace('/', "_") }
 }
 
 fn padded(number: u32, width: Option<usize>) -> String {
@@ -284,8 +290,9 @@ mod tests {
 
     #[test]
     fn names_cannot_leave_the_directory_and_are_bounded() {
-        let job = PatternJob { name: "../x", ..JOB };
-        assert_eq!(expand("%x", &job, &BATCH), ".._x");
+        let names = ["a/b", "a..b/.c", "../x", "a/../../x", "/x", "./x", "a/", ".."];
+        let paths = names.map(|name| expand("%x", &PatternJob { name, ..JOB }, &BATCH));
+        assert_eq!(paths, ["a/b", "a..b/.c", ".._x", "a_.._.._x", "_x", "._x", "a_", "__"]);
         assert_eq!(expand(&"é".repeat(5_000), &JOB, &BATCH).len(), PATH_BYTES_MAX);
         // 256 GiB if it were written out.
         let (name, pattern) = ("x".repeat(1 << 20), "%x".repeat(1 << 18));

@@ -5,9 +5,9 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 
-id=$(new_job alice -J nm -o 'logs/%x/%j.out' --wrap 'echo script; srun -o tasks/%t echo task; srun -o steps/all echo step')
+id=$(new_job alice -J nm/run -o 'logs/%x/%j.out' --wrap 'echo script; srun -o tasks/%t echo task; srun -o steps/all echo step')
 await_state "$id" COMPLETED
-expect 'script task step' "$(without_step_waits "logs/nm/$id.out" tasks/0 steps/all | xargs)"
+expect 'script task step' "$(without_step_waits "logs/nm/run/$id.out" tasks/0 steps/all | xargs)"
 expect alice "$(stat -c %U logs logs/nm tasks steps | sort -u)"
 
 mkdir -m 755 closed
