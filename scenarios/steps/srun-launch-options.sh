@@ -13,6 +13,7 @@ expect "2 4 1" "$(salloc -Q -N2 -n4 srun -E -N1 -n1 printenv SLURM_NNODES SLURM_
 expect inner "$(salloc -Q srun --external-launcher srun -I echo inner)" "a launcher takes no resources"
 expect 0123 "$(SLURM_UMASK=0123 srun -Q sh -c umask)"
 expect "srun: fatal: Can not execute nosuch" "$(SLURM_TEST_EXEC=1 srun nosuch 2>&1)"
+expect "" "$(sbatch -Q --test-only --wrap true 2>&1 && srun -Q --test-only true 2>&1)" "a quiet --test-only"
 run srun -I --hold true
 expect "1 srun: error: Unable to allocate resources: Job dependency problem" "$RC $ERR"
 run srun -Q --prolog=/bin/false --epilog=/bin/echo echo task

@@ -29,7 +29,9 @@ impl Submission {
         match self.submit(client) {
             Ok(submitted) if wishes.test_only => {
                 warn(&submitted, reporter);
-                reporter.bare(&format!("{}: {}", reporter.program, would_start(&submitted, wishes.cluster.as_deref())));
+                if !wishes.quiet {
+                    reporter.info(&would_start(&submitted, wishes.cluster.as_deref()));
+                }
                 0
             }
             Ok(submitted) => {
