@@ -178,6 +178,7 @@ features! {
     OwnerExtendsWaiting = 12, "The owner can raise the time limit of a waiting job up to `MaxTime`, and lower `Nice` down to 0.";
     CpusBesideTasks = 12, "`NumCPUs=` keeps the tasks of a job and their size, if the CPUs fit on its nodes.";
     LimitFollowsPartition = 12, "A job without a time limit of its own gets the `MaxTime` of the partition to which it is moved.";
+    ZeroLicenses = 12, "A job can ask for 0 of a license that the cluster lacks.";
     SingletonOfHeldJob = 12, "An update of a held job does not use up its `singleton`.";
     RunningResources = 12, "`scontrol update` changes the licenses of a running job, and lowers its memory.";
     NamedNodesReserved = 12, "A new reservation with `Nodes=` and `NodeCnt=` gets the named nodes.";

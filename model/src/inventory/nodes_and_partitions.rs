@@ -22,6 +22,7 @@ use crate::inventory::node_types::{NodeType, NodeTypes};
 use crate::inventory::power::PowerRules;
 use crate::inventory::priority_rules::PriorityRules;
 use crate::inventory::topology::Topology;
+use crate::resources::licenses::{self, Licenses};
 use crate::resources::{BitSet, NodeTotal, Tres};
 
 /// What a job gets of a node.
@@ -222,6 +223,8 @@ pub struct Inventory {
     pub(crate) are_trees_optional: bool,
     /// `TopologyParam=Dragonfly`
     pub(crate) is_dragonfly: bool,
+    /// A request for 0 of a license is no request, so its name need not exist.
+    pub(crate) ignores_zero_licenses: bool,
     /// What jobs may wait for although the cluster lacks it.
     pub awaited: Awaited,
     /// `None`: no feature can change.
@@ -235,6 +238,13 @@ pub struct Inventory {
 }
 
 impl Inventory {
+    /// The licenses that a job with this `--licenses` needs. `None`: the text is not valid.
+    pub(crate) fn needed_licenses(&self, text: &str) -> Option<Licenses> {
+        let mut asked = licenses::parse(text)?;
+        asked.retain(|_, count| *count != 0 || !self.ignores_zero_licenses);
+        Some(asked)
+    }
+
     /// `nodes` are in the order of their index, each with its resources, and its active and inactive features.
     /// `places` is `None` if the feature level allows only topology.conf.
     pub fn new(
@@ -275,6 +285,7 @@ impl Inventory {
             topologies: BTreeMap::new(),
             are_trees_optional: false,
             is_dragonfly: false,
+            ignores_zero_licenses: false,
             awaited: Awaited::default(),
             helpers: None,
             external: Arc::default(),

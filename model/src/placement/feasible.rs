@@ -18,7 +18,6 @@ use crate::policy::memory::Memory;
 use crate::policy::partition_sizing::in_partition;
 use crate::policy::{Denial, partition};
 use crate::resources::JobClass;
-use crate::resources::licenses;
 use crate::resources::licenses::FreeLicenses;
 
 /// Names in `--constraint` or `--prefer`. Each is looked up for each node type.
@@ -84,7 +83,7 @@ pub(crate) fn check_names(inventory: &Inventory, request: &Request, user: &Ident
             }
         }
     }
-    let licenses = licenses::parse(&request.licenses).ok_or(Denial::License)?;
+    let licenses = inventory.needed_licenses(&request.licenses).ok_or(Denial::License)?;
     let may_come = inventory.awaited.licenses && licenses.keys().all(|name| inventory.licenses.contains_key(name));
     if may_come || FreeLicenses(inventory.licenses.clone()).has(&licenses) { Ok(()) } else { Err(Denial::License) }
 }

@@ -24,8 +24,8 @@ use crate::policy::partition::node_counts;
 use crate::policy::partition_sizing::in_partition;
 use crate::policy::topology::{blocked_around, exclusive_topology, follows_topology};
 use crate::policy::{Denial, takes_user_nodes, takes_whole_nodes};
+use crate::resources::JobClass;
 use crate::resources::licenses::Licenses;
-use crate::resources::{JobClass, licenses};
 
 /// See the module.
 #[derive(Clone, Debug)]
@@ -247,7 +247,7 @@ impl ResourceRequest {
             gres_per_task: per_task,
             gres_per_job: per_job.into_iter().next(),
             uncounted_gres: uncounted_gres(request, inventory),
-            licenses: licenses::parse(&request.licenses).ok_or(Denial::License)?,
+            licenses: inventory.needed_licenses(&request.licenses).ok_or(Denial::License)?,
         })
     }
 }

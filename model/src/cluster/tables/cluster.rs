@@ -256,6 +256,7 @@ impl Cluster {
             inventory.are_trees_optional = config.conf.has_word(&TOPO_OPTIONAL);
             inventory.is_dragonfly = config.conf.has_word(&DRAGONFLY);
         }
+        inventory.ignores_zero_licenses = self.has(Feature::ZeroLicenses);
         inventory.helpers = self.feature_helpers().cloned();
         if self.has_extra_constraints() {
             let present = self.nodes.iter().filter(|node| !node.row.removed);

@@ -177,3 +177,15 @@ fn the_script_runs_on_a_node_with_its_features_and_the_job_depends_on_that_node(
         assert_ne!(scene.long_state(sluid), "RUNNING");
     }
 }
+
+#[test]
+fn a_job_runs_with_zero_of_an_unknown_license() {
+    let asking = |text: &str| changed(small(|_| ()), |spec| spec.request.licenses = text.into());
+    let mut scene = Scene::up();
+    assert!(!is_accepted(&mut scene, asking("nope:0")));
+    scene.raise_level();
+    assert!(!is_accepted(&mut scene, asking("nope:1")));
+    let sluids = ["nope:0", "matlab:1,nope:0"].map(|text| scene.submit(asking(text)));
+    schedule(&mut scene);
+    assert_eq!(sluids.map(|sluid| scene.job(sluid).state()), [JobState::Running; 2]);
+}

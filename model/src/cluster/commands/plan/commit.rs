@@ -99,7 +99,7 @@ impl Cluster {
         }
         partition::admits(class, partition, &inventory, reservation.is_some())?;
         let stay = Stay::new(reservation, self.now_ms(), partition::time_limit_s(class, &partition.rules));
-        let asked = licenses::parse(&class.request.licenses).ok_or(Denial::License)?;
+        let asked = inventory.needed_licenses(&class.request.licenses).ok_or(Denial::License)?;
         let free = open_licenses(all, self.licenses_free(), &stay, |it| self.licenses_used_in(&it.row.name));
         if !free.has(&asked) {
             return Err(Denial::LicensesTaken);
