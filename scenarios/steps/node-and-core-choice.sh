@@ -30,6 +30,7 @@ expect_match "1 .*Invalid node name.*" "$RC $ERR" "a function without nodes"
 
 # Cores.
 cpus() { srun -Q -n1 "$@" printenv SLURM_JOB_CPUS_PER_NODE; }
+expect "   CoreSpecCount=2 CPUSpecList=6-7 " "$(scontrol show node | grep Spec)" "only n4 keeps cores"
 expect "6 8" "$(cpus -w n4 --exclusive) $(cpus -w n4 --core-spec=0)" "the cores of the system"
 expect 5 "$(cpus -p smt --thread-spec=3)" "--thread-spec"
 expect 4 "$(cpus -p sockets)" "a whole socket"

@@ -188,6 +188,7 @@ fn info(
         suspend_time_s: line.power.idle_ms().and_then(|ms| (ms / 1_000).try_into().ok()),
         address: set_or(&node.row.node_addr, &line.address),
         core_spec: line.spec_cores,
+        spec_cpus: spec_cpus(node),
         restricted_cores_per_gpu: line.restricted_cores_per_gpu,
         restricted_cores: restricted_cores(inventory, index),
         cfg_tres: text(configured(inventory, node)),
@@ -199,6 +200,17 @@ fn info(
         member.local.read(|cluster| removed_nodes::show_as_draining(cluster, node, &mut info));
     }
     info
+}
+
+fn spec_cpus(node: &Node) -> String {
+    if node.line.spec_cores == 0 {
+        return String::new();
+    }
+    let (total, for_jobs) = (node.total(), node.total_for_jobs());
+    let per_core = total.cpus_per_core();
+    let cores = (0..total.cores).filter(|core| !for_jobs.has_core(*core));
+    let cpus = cores.flat_map(|core| core * per_core..(core + 1) * per_core);
+    print_ids(&Vec::from_iter(cpus), 0)
 }
 
 fn restricted_cores(inventory: &Inventory, index: u32) -> String {

@@ -187,6 +187,13 @@ pub(crate) const NODE_SHOWN: &[Field<Line>] = &[
     })
     .json("effective_cpus", Number),
     node_name("CpuBind", "", |n| made(DefaultBind(n.info.cpu_bind).to_string())),
+    node_name("CoreSpecCount", "", |n| asked(n.info.core_spec)),
+    node_name("CPUSpecList", "", |n| text(&n.info.spec_cpus)),
+    node_name(
+        "MemSpecLimit",
+        "",
+        |n| if n.info.spec_mem_mib == 0 { Value::Absent } else { number(n.info.spec_mem_mib) },
+    ),
     node_name("RestrictedCores", "", |n| text(&n.info.restricted_cores)).json("gpu_spec", Text),
     node_name("RestrictedCoresPerGPU", "", |n| asked(n.info.restricted_cores_per_gpu))
         .json("res_cores_per_gpu", Number),

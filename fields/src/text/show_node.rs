@@ -19,6 +19,7 @@ Gres={Gres}
 NodeAddr={NodeAddr} NodeHostName={NodeHost} Port={Port}< Version={Version}>
 <OS={OS} >
 RealMemory={Memory} AllocMem={AllocMem} FreeMem={FreeMem} Sockets={Sockets} Boards={Boards}
+<CoreSpecCount={CoreSpecCount} ><CPUSpecList={CPUSpecList} ><MemSpecLimit={MemSpecLimit}>
 <RestrictedCoresPerGPU={RestrictedCoresPerGPU}({RestrictedCores}) >
 State={State} ThreadsPerCore={ThreadsPerCore} TmpDisk={Disk} Weight={Weight} Owner=N/A MCS_label=N/A
 <NextState={NextState}>
