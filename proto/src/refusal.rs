@@ -49,6 +49,9 @@ pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> Strin
         (RefusalCode::TooManyUserTriggers, [own, all]) => {
             format!("there is no room for another trigger: you have {own}, and the cluster has {all}")
         }
+        (RefusalCode::ScriptNotKept, []) => {
+            "the job ended while it waited, and its script was not kept: submit it again".to_owned()
+        }
         (RefusalCode::JobOfSlurm, [id]) => format!(
             "job {id} belongs to Slurm, and Muster cannot wait for it. Submit this job to Slurm too, or when {id} has ended, \
              without the dependency"

@@ -22,7 +22,13 @@ impl Control {
     /// As in Slurm, the lines of submit filters are printed as errors, also if the change succeeds.
     pub(super) async fn change_job(&self, reach: &crate::connect::Reach, body: request::Body) -> Result<(), Refusal> {
         let is_update = matches!(body, request::Body::UpdateJob(_));
-        let done = change(reach, body).await.inspect_err(|refusal| self.reporter.error(&refusal.filter.message))?;
+        let done = change(reach, body).await.inspect_err(|refusal| {
+            self.reporter.error(&refusal.filter.message);
+            // Slurm's text alone does not say why a job has no script.
+            if refusal.error == errno::ESLURM_JOB_SCRIPT_MISSING {
+                refusal.before.iter().for_each(|line| self.reporter.error(line));
+            }
+        })?;
         self.reporter.error(if is_update { done.message.trim_end() } else { "" });
         Ok(())
     }

@@ -260,7 +260,7 @@ fn check_job(job: &Job, found: &mut Vec<Violation>) {
     if job.steps.is_some() && attempt.is_none_or(|attempt| !job.owns_steps_of(attempt.number)) {
         wrong("steps of a run before");
     }
-    // A job that was cancelled while it waited has dropped its script.
+    // A job that was cancelled while it waited may have dropped its script.
     let holds_script = job.kind() != JobKind::Batch || job.spec().script.is_some() || state.is_finished();
     if !holds_script {
         wrong("a batch job without a script");

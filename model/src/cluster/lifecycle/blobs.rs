@@ -16,6 +16,7 @@ use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::blobs::BlobKey;
 use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::Job;
 use crate::cluster::tables::step_edit;
 use crate::config::SCRIPT_BYTES_MAX;
 
@@ -33,6 +34,8 @@ const MEAN_BYTES: u64 = 16 * 1024;
 const STORED_BYTES_MAX: u64 = 1 << 30;
 /// Every user may store this many scripts of the largest size, even if `MaxJobCount` is small.
 const LARGEST_SCRIPTS_MIN: u64 = 16;
+/// Cancelled jobs keep at most one of so many parts of a user's room. Cancelling frees the others at once.
+const ROOM_PARTS: u64 = 16;
 
 impl Cluster {
     /// Parts arrive in order. A part that is already stored is ignored.
@@ -209,6 +212,14 @@ impl Cluster {
     pub(crate) fn drop_references(&mut self, spec: &JobSpec) {
         references(spec)
             .for_each(|reference| self.blobs.drop_reference(spec.identity.uid, reference, &mut self.changed));
+    }
+
+    /// Whether a job that has ended while it waited keeps its script and environment for `scontrol requeue`.
+    pub(crate) fn keeps_blobs_for_requeue(&self, job: &Job) -> bool {
+        // Waiting tasks of an array share a record, and a crontab submits its own jobs.
+        let can_come_back = !job.is_array() && !job.spec().cron;
+        let stored = self.blobs.stored_by(job.spec().identity.uid).bytes;
+        self.has(Feature::CancelledKeepScripts) && can_come_back && stored <= self.stored_bytes_max() / ROOM_PARTS
     }
 
     /// Drops the script and environment of a job that was cancelled while it waited, so that a user who has

@@ -179,6 +179,9 @@ impl Cluster {
         let now = self.now_ms();
         let site_kills = self.settings().is_some_and(|settings| settings.kill_invalid_depend);
         let kill = site_kills && !job.spec().outlasts_invalid_dependency;
+        // After `requeuehold` its user can mend the dependency.
+        let is_spared =
+            self.has(Feature::CancelledKeepScripts) && job.row.restarts != 0 && job.row.hold() != HoldKind::None;
         if state == DependencyState::Never && !terms_of(job.spec()).any(|term| term.failed) {
             self.send_mail(sluid, muster_dialect::mail::INVALID_DEPEND);
         }
@@ -196,7 +199,7 @@ impl Cluster {
                 self.restart_age(sluid);
                 self.events.push(Event::ScheduleAgain);
             }
-            DependencyState::Never if kill || job.spec().kill_on_invalid_dependency => {
+            DependencyState::Never if !is_spared && (kill || job.spec().kill_on_invalid_dependency) => {
                 self.cancel_pending(sluid, None, Reason::DependencyNeverSatisfied);
             }
             DependencyState::Never => {

@@ -224,7 +224,7 @@ impl Cluster {
             let number = cancelled.newest_attempt().map_or(0, |attempt| attempt.number + 1);
             self.write_history(&cancelled, number);
             // The teardown of a burst buffer reads the script.
-            if !cancelled.row.has_buffer() {
+            if !cancelled.row.has_buffer() && !self.keeps_blobs_for_requeue(&cancelled) {
                 self.release_blobs(sluid);
             }
         }

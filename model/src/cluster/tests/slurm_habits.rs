@@ -2,7 +2,9 @@
 
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::dependency_term::Kind;
-use muster_proto::durable::{CreateStep, Dependency, DependencyTerm, JobSpec, Sharing, StepSpec, command::Body};
+use muster_proto::durable::{
+    CreateStep, Dependency, DependencyTerm, JobSpec, JobTarget, RequeueJob, Sharing, StepSpec, command::Body,
+};
 
 use super::updates::schedule;
 use crate::cluster::testing::*;
@@ -188,4 +190,58 @@ fn a_job_runs_with_zero_of_an_unknown_license() {
     let sluids = ["nope:0", "matlab:1,nope:0"].map(|text| scene.submit(asking(text)));
     schedule(&mut scene);
     assert_eq!(sluids.map(|sluid| scene.job(sluid).state()), [JobState::Running; 2]);
+}
+
+fn is_requeued(scene: &mut Scene, sluid: u64) -> bool {
+    let target = Some(JobTarget { sluid, ..JobTarget::default() });
+    matches!(scene.client(0, Body::RequeueJob(RequeueJob { target, ..RequeueJob::default() })), Outcome::Done(_))
+}
+
+fn cancelled(scene: &mut Scene, spec: JobSpec) -> u64 {
+    let sluid = scene.submit(JobSpec { requeue: Some(true), ..spec });
+    let job_id = scene.job(sluid).row.job_id;
+    scene.cancel(0, job_id);
+    sluid
+}
+
+#[test]
+fn a_job_that_was_cancelled_while_it_waited_can_be_requeued() {
+    let mut scene = Scene::up();
+    let early = cancelled(&mut scene, batch());
+    scene.raise_level();
+    assert!(!is_requeued(&mut scene, early));
+    let sluid = cancelled(&mut scene, small(|_| ()));
+    assert!(is_requeued(&mut scene, sluid));
+    assert_eq!(scene.job(sluid).state(), JobState::Pending);
+}
+
+#[test]
+fn a_failed_dependency_cancels_a_requeued_job_again_unless_it_is_held() {
+    let mut scene = site(CONF);
+    let first = scene.submit(batch());
+    let job_id = scene.job(first).row.job_id;
+    let sluid = scene.submit(JobSpec {
+        requeue: Some(true),
+        kill_on_invalid_dependency: true,
+        ..after(Kind::AfterOk, [job_id])
+    });
+    scene.cancel(0, job_id);
+    for (hold, state) in [(false, JobState::Cancelled), (true, JobState::Pending)] {
+        let target = Some(JobTarget { sluid, ..JobTarget::default() });
+        scene.client(0, Body::RequeueJob(RequeueJob { target, hold, ..RequeueJob::default() }));
+        assert_eq!(scene.job(sluid).state(), state);
+    }
+}
+
+#[test]
+fn a_requeued_job_waits_only_for_dependencies_that_are_still_open() {
+    let mut scene = site(CONF);
+    let first = scene.submit(batch());
+    let job_id = scene.job(first).row.job_id;
+    let [early, late] = [(); 2].map(|()| cancelled(&mut scene, after(Kind::AfterAny, [job_id])));
+    assert!(is_requeued(&mut scene, early));
+    assert!(scene.job(early).spec().dependency.is_some());
+    scene.cancel(0, job_id);
+    assert!(is_requeued(&mut scene, late));
+    assert_eq!([early, late].map(|sluid| scene.job(sluid).spec().dependency.is_some()), [false; 2]);
 }

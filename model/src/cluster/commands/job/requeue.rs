@@ -2,10 +2,11 @@
 
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
-use muster_proto::durable::{EndCause, HoldKind, JobKind, Origin, RequeueJob, Suspension, command::Body};
+use muster_proto::durable::{EndCause, HoldKind, JobKind, Origin, RefusalCode, RequeueJob, Suspension, command::Body};
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::cluster::Cluster;
@@ -61,13 +62,25 @@ impl Cluster {
             _ if !job.may_requeue() => Err(errno::ESLURM_DISABLED.into()),
             JobState::Pending => Err(errno::ESLURM_JOB_PENDING.into()),
             JobState::Running | JobState::Suspended => Ok(()),
-            // A job that ended while it waited has dropped its script.
-            _ if job.spec().script.is_none() => Err(errno::ESLURM_JOB_SCRIPT_MISSING.into()),
-            _ if job.row.buffer.is_some() && job.shown_attempt().is_none() => {
-                Err(errno::ESLURM_JOB_SCRIPT_MISSING.into())
+            // A job that ended while it waited may have dropped its script.
+            _ if job.spec().script.is_none() => Err(self.script_is_gone()),
+            _ if job.row.buffer.is_some() && job.shown_attempt().is_none() => Err(self.script_is_gone()),
+            _ => {
+                if self.has(Feature::CancelledKeepScripts) {
+                    // A job that never ran still has its dependencies.
+                    self.check_dependency_room(job.spec())?;
+                    self.check_circle(job, None, job.spec())?;
+                }
+                self.check_account_limits(job.spec(), job.row.het_size.max(1).into(), &[])
             }
-            _ => self.check_account_limits(job.spec(), job.row.het_size.max(1).into(), &[]),
         }
+    }
+
+    fn script_is_gone(&self) -> Refusal {
+        if !self.has(Feature::CancelledKeepScripts) {
+            return errno::ESLURM_JOB_SCRIPT_MISSING.into();
+        }
+        Refusal::coded(errno::ESLURM_JOB_SCRIPT_MISSING, RefusalCode::ScriptNotKept, [""; 0])
     }
 
     /// The script has ended. Requeues the job if the site wants that for this exit code, and returns whether it did.
