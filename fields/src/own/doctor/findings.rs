@@ -112,11 +112,6 @@ impl Findings {
         self.count(Level::Failed) > 0
     }
 
-    /// Whether this check has a failure or a warning.
-    pub fn has_problem(&self, check: Check) -> bool {
-        self.hosts.keys().any(|it| it.check == check && it.level <= Level::Warning && it.is_monitored)
-    }
-
     fn count(&self, level: Level) -> usize {
         self.hosts.keys().filter(|finding| finding.level == level).count()
     }

@@ -331,3 +331,16 @@ fn a_heterogeneous_job_preempts_only_if_all_components_get_room() {
     }
     assert_eq!([first, first + 2, rival].map(|it| scene.long_state(it)), ["RUNNING", "RUNNING", "PENDING"]);
 }
+
+#[test]
+fn a_test_job_neither_ends_nor_suspends_another() {
+    for mode in ["REQUEUE", "SUSPEND,GANG"] {
+        let mut scene = site_with(&format!("PreemptMode={mode}\n"), QosSettings::default());
+        let other = running(&mut scene, &[4])[0];
+        let test = changed(job("high", 1), |spec| spec.request.is_test = true);
+        assert!(!matches!(scene.try_submit(test.clone()), Outcome::Done(_)), "a user has submitted a test job");
+        let test = scene.submit(changed(test, |spec| spec.identity.uid = 0));
+        assert_eq!(schedule(&mut scene), []);
+        assert_eq!([other, test].map(|sluid| scene.job(sluid).state().long()), ["RUNNING", "PENDING"]);
+    }
+}

@@ -228,7 +228,7 @@ pub(super) fn find_munged() -> Result<PathBuf, String> {
 }
 
 /// Looks beside this program, in `PATH`, and in [`DAEMON_FOLDERS`].
-fn find(name: &str, package: &str) -> Result<PathBuf, String> {
+pub(in super::super) fn find(name: &str, package: &str) -> Result<PathBuf, String> {
     let (beside, path) = (own_program()?.with_file_name(name), std::env::var_os("PATH").unwrap_or_default());
     let folders = std::env::split_paths(&path).chain(DAEMON_FOLDERS.map(PathBuf::from));
     let mut files = std::iter::once(beside).chain(folders.filter_map(|dir| std::path::absolute(dir.join(name)).ok()));

@@ -3,12 +3,19 @@
 //! Every wait has a limit, so dead and busy hosts cannot hold the command up.
 
 mod clusters;
+mod deep;
 mod names;
 mod ports;
+mod report;
+mod task;
 mod test_jobs;
+mod verdict;
 
 pub(super) use muster_fields::own::doctor::sleeps;
 
+use std::fs::File;
+use std::io::Write;
+use std::os::unix::fs::OpenOptionsExt;
 use std::time::{Duration, Instant};
 
 use muster_channel::CallError;
@@ -17,23 +24,30 @@ use muster_dialect::errno;
 use muster_fields::own::doctor::{self, Advice, Check, Findings, Level, NoFences};
 use muster_proto::wire::{ListFences, ListNodes, ListPowerRules, ListReplicas, Need, reply, request};
 
+use self::report::Facts;
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::ping::{Answer, ping};
 use super::{print, told, with_site};
-use crate::connect::{Reach, Site, block_on, now_ms};
+use crate::connect::{Reach, Site, block_on, now_ms, os_error};
 
-pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("doctor", run)
-    .about("", "check the whole cluster, and run a test job on each node that has room")
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[DOCTOR, Subcommand::new("doctor task", task::run).about("WORD...", "")];
+
+const DOCTOR: Subcommand = Subcommand::new("doctor", run)
+    .about("[NODES]", "check the whole cluster, and run a test job on each node that has room")
     .exit_codes("1 if a check fails. Warnings do not count. With --nagios: 1 warning, 2 critical, 3 unknown")
     .options(&[
         flag("no-jobs", "run no test jobs"),
-        valued("wait", "SECONDS", "how long all test jobs together may take (default: 60)"),
+        valued("wait", "SECONDS", "how long all test jobs together may take; with --deep, each step (default: 60)"),
+        flag("deep", "also prove steps across nodes, limits, GPUs and fence devices, on NODES or all nodes"),
+        valued("user", "NAME", "with --deep: the owner of the test jobs (default: the caller)"),
+        flag("failover", "with --deep: hand the lead to each controller in turn, while jobs are submitted"),
+        valued("report", "FILE", "write the findings, versions and settings into this file, without secrets"),
         flag("nagios", "print one line with performance data, as a check of Nagios or Zabbix"),
         JSON,
     ])
     .details(
         "Checks munge, controllers, clocks, disks, background tasks, names, certificates, versions, nodes, devices, fencing\nand the site's other clusters.",
-    )];
+    );
 
 const WAIT_S: u64 = 60;
 /// A cluster that takes longer to list its nodes counts as having no leader.
@@ -66,7 +80,7 @@ fn as_check(arguments: &Arguments<'_>) -> u8 {
     result.0
 }
 
-fn with_findings(arguments: &Arguments<'_>, report: impl FnOnce(Findings) -> u8) -> u8 {
+fn with_findings(arguments: &Arguments<'_>, show: impl FnOnce(Findings) -> u8) -> u8 {
     let wait_s = match (arguments.has("no-jobs"), arguments.value("wait").map(str::parse::<u16>)) {
         (false, None) => Some(WAIT_S),
         (true, None) => None,
@@ -74,8 +88,20 @@ fn with_findings(arguments: &Arguments<'_>, report: impl FnOnce(Findings) -> u8)
         (false, Some(_)) => return told(&format!("--wait takes a number from 1 to {}", u16::MAX)),
         (true, Some(_)) => return told("--no-jobs excludes --wait"),
     };
+    let deep = match deep::Options::read(arguments) {
+        Ok(deep) => deep,
+        Err(why) => return told(&why),
+    };
+    let cannot_write = |why: std::io::Error| told(&format!("--report: cannot write the file: {}", os_error(&why)));
     with_site(|site, reach| {
-        let mut findings = block_on(examine(site, reach, wait_s.map(Duration::from_secs)));
+        // A wrong path should not show only after minutes of tests.
+        let create = |path: &str| File::options().write(true).create(true).truncate(true).mode(0o600).open(path);
+        let file = match arguments.value("report").map(create).transpose() {
+            Ok(file) => file,
+            Err(why) => return cannot_write(why),
+        };
+        let mut facts = Facts::default();
+        let mut findings = block_on(examine(site, reach, wait_s.map(Duration::from_secs), deep.as_ref(), &mut facts));
         // The first findings say enough about a cluster that cannot be asked for its list.
         let listed = match site.listed_on_host() {
             Ok(none) if none.is_empty() && !findings.has_failed() => site.listed_in_force(super::REPORTER),
@@ -88,11 +114,22 @@ fn with_findings(arguments: &Arguments<'_>, report: impl FnOnce(Findings) -> u8)
             }
             Err(why) => findings.add(Check::Clusters, Level::Warning, "this host", &why, Advice::LIST_CLUSTERS),
         }
-        report(findings)
+        let written = match file {
+            Some(mut file) => file.write_all(block_on(report::text(site, reach, &findings, &facts)).as_bytes()),
+            None => Ok(()),
+        };
+        let code = show(findings);
+        written.map_or_else(cannot_write, |()| code)
     })
 }
 
-async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings {
+async fn examine(
+    site: &Site,
+    reach: &Reach,
+    wait: Option<Duration>,
+    deep: Option<&deep::Options>,
+    facts: &mut Facts,
+) -> Findings {
     let mut findings = Findings::new(WARN_DAYS);
     let asked_ms = now_ms();
     let pinged = ping(site, reach).await;
@@ -117,12 +154,15 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
         }
     };
     doctor::check_cluster(&mut findings, &pinged, &replicas, &mut list);
+    facts.replicas.clone_from(&replicas);
+    facts.nodes.clone_from(&list.nodes);
     let answer = ask(request::Body::ListFences(ListFences::default())).await;
     let fences = match &answer {
         Ok(Ok(reply::Body::Fences(fences))) => Ok(fences),
         Ok(Err(why)) if is_denied(why) => Err(NoFences::Denied),
         _ => Err(NoFences::Silent),
     };
+    let lacks_rights = matches!(fences, Err(NoFences::Denied));
     doctor::check_fencing(&mut findings, fences);
     if let Ok(Ok(reply::Body::PowerRules(rules))) = ask(request::Body::ListPowerRules(ListPowerRules {})).await {
         doctor::check_power_rules(&mut findings, &rules);
@@ -134,7 +174,20 @@ async fn examine(site: &Site, reach: &Reach, wait: Option<Duration>) -> Findings
         // Such controllers accept no test job.
         return findings;
     }
-    if let Some(wait) = wait {
+    let Some(wait) = wait else { return findings };
+    if let Some(options) = deep {
+        if lacks_rights {
+            findings.add(
+                Check::Jobs,
+                Level::Failed,
+                "this host",
+                "--deep is for root and SlurmUser",
+                Advice::RUN_AS_ROOT,
+            );
+        } else if let Err(why) = deep::run(&mut findings, site, reach, options, facts, wait).await {
+            findings.add(Check::Jobs, Level::Failed, "this host", &format!("--deep has stopped: {why}"), Advice::NONE);
+        }
+    } else {
         // A test job there would only wait for its time-out.
         list.nodes.retain(|node| node.row.as_ref().is_some_and(|row| !unreachable.contains(&row.name)));
         test_jobs::run(&mut findings, reach, &list.nodes, wait).await;

@@ -53,10 +53,15 @@ pub(super) async fn run(findings: &mut Findings, reach: &Reach, nodes: &[NodeInf
     }
 }
 
-async fn try_node(reach: &Reach, name: &str, node: &NodeInfo, deadline: Instant) -> Outcome {
+/// Whether the node has no room, or is reserved.
+pub(super) fn is_busy(node: &NodeInfo) -> bool {
     let is_full =
         node.alloc_cpus >= node.cpus || (node.alloc_mem_mib > 0 && node.alloc_mem_mib >= node.real_memory_mib);
-    if is_full || !node.reservation.is_empty() {
+    is_full || !node.reservation.is_empty()
+}
+
+async fn try_node(reach: &Reach, name: &str, node: &NodeInfo, deadline: Instant) -> Outcome {
+    if is_busy(node) {
         return Outcome::Busy;
     }
     let left = deadline.saturating_duration_since(Instant::now());

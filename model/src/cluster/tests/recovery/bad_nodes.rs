@@ -177,3 +177,15 @@ fn a_job_that_runs_well_speaks_for_its_node() {
         assert_eq!(failed, failures);
     }
 }
+
+#[test]
+fn a_test_job_neither_adds_a_failure_nor_clears_one() {
+    let mut site = Site::new(SUSPECTS);
+    let test = changed(of_user(0), |spec| spec.request.is_test = true);
+    for (spec, status) in [(of_user(ALICE), FAILED), (test.clone(), FAILED), (test, 0)] {
+        let sluid = site.start(spec);
+        site.finish(sluid, status);
+        let record = site.scene.cluster.nodes.get(0).unwrap().row.fault_record.as_ref();
+        assert_eq!(record.unwrap().quick_failures.len(), 1);
+    }
+}
