@@ -94,6 +94,7 @@ replica transfer c9
 doctor --json --no-jobs
 doctor --wait 300
 doctor --nagios
+doctor --deep n9 --user alice --failover --report missing/report
 cluster list
 cluster list --json
 cluster add other 127.0.0.1 --authority missing --web https://other
