@@ -180,6 +180,7 @@ features! {
     LimitFollowsPartition = 12, "A job without a time limit of its own gets the `MaxTime` of the partition to which it is moved.";
     ZeroLicenses = 12, "A job can ask for 0 of a license that the cluster lacks.";
     CancelledKeepScripts = 12, "A job that has ended while it waited can be requeued, if its user stores few scripts.";
+    ImmediateFails = 12, "A job that `--immediate` gives up is FAILED.";
     SingletonOfHeldJob = 12, "An update of a held job does not use up its `singleton`.";
     RunningResources = 12, "`scontrol update` changes the licenses of a running job, and lowers its memory.";
     NamedNodesReserved = 12, "A new reservation with `Nodes=` and `NodeCnt=` gets the named nodes.";

@@ -205,6 +205,9 @@ impl Cluster {
     pub(super) fn end_own_wait(&mut self, sluid: u64, state: JobState, by_uid: Option<u32>, reason: Reason) {
         let now = self.now_ms();
         let Some(job) = self.jobs.get(sluid).cloned().filter(|job| job.state() == JobState::Pending) else { return };
+        // The scheduler or the job's own command gives it up.
+        let is_given_up =
+            self.has(Feature::ImmediateFails) && job.spec().timing.immediate && job.row.attempts.is_empty();
         self.settle_bad_exit(sluid);
         self.edit_job(sluid, |row| {
             row.state = state.code();
@@ -212,6 +215,10 @@ impl Cluster {
             row.requeue_pending = false;
             row.cancelled_by = by_uid.unwrap_or(0);
             row.cancelled_by_set = by_uid.is_some();
+            if is_given_up {
+                (row.state, row.exit_status) = (JobState::Failed.code(), 1);
+                (row.cancelled_by, row.cancelled_by_set) = (0, false);
+            }
             if reason != Reason::None {
                 row.reason = u32::from(reason.code());
             }

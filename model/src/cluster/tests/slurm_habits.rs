@@ -245,3 +245,14 @@ fn a_requeued_job_waits_only_for_dependencies_that_are_still_open() {
     assert!(is_requeued(&mut scene, late));
     assert_eq!([early, late].map(|sluid| scene.job(sluid).spec().dependency.is_some()), [false; 2]);
 }
+
+#[test]
+fn a_job_that_immediate_gives_up_has_failed() {
+    let state = |scene: &mut Scene, immediate| {
+        let sluid = cancelled(scene, small(|spec| spec.timing.immediate = immediate));
+        scene.job(sluid).state()
+    };
+    assert_eq!(state(&mut Scene::up(), true), JobState::Cancelled);
+    assert_eq!(state(&mut site(CONF), true), JobState::Failed);
+    assert_eq!(state(&mut site(CONF), false), JobState::Cancelled);
+}
