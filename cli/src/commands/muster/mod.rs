@@ -21,6 +21,7 @@ mod fence_text;
 mod filter;
 mod import;
 mod init;
+mod inside;
 mod joining;
 mod links;
 mod manual;
@@ -60,7 +61,10 @@ const VERSION: &[Subcommand] = &[Subcommand::new("version", |_| print(&format!("
 
 /// All subcommands, under the headings and in the order of `muster --help`.
 const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
-    ("For users", &[why::SUBCOMMANDS, watch::SUBCOMMANDS, web::SUBCOMMANDS, env::SUBCOMMANDS, VERSION]),
+    (
+        "For users",
+        &[why::SUBCOMMANDS, watch::SUBCOMMANDS, web::SUBCOMMANDS, inside::SUBCOMMANDS, env::SUBCOMMANDS, VERSION],
+    ),
     ("For group leaders", &[waste::SUBCOMMANDS]),
     (
         "For operators, daily work",
@@ -109,6 +113,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
     if let Some(first @ (&mut "--version" | &mut "-V")) = words.first_mut() {
         *first = "version";
     }
+    Arguments::end_options_at_command(&mut words);
     match words[..] {
         [] | ["--json", ..] => {
             crate::connect::to_stderr(&help::overview());

@@ -55,7 +55,11 @@ pub(super) fn fill(env: &mut Environment, of_login: &Environment) {
     for (name, value) in of_login {
         env.entry(name.clone()).or_insert_with(|| value.clone());
     }
-    env.entry("PATH".into()).or_insert_with(|| PATH_DEFAULT.into());
+    let path = env.entry("PATH".into()).or_insert_with(|| PATH_DEFAULT.into());
+    if let Some(folder) = muster_channel::inside_folder() {
+        // A login would find the srun of the outer system.
+        path.insert_str(0, &format!("{}/bin:", folder.display()));
+    }
     env.entry("TMPDIR".into()).or_insert_with(|| "/tmp".into());
 }
 

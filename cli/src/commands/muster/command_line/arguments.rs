@@ -45,6 +45,21 @@ impl<'a> Arguments<'a> {
         Ok(arguments)
     }
 
+    /// Puts `--` before the command that a subcommand runs, so that its options are not taken for those of `muster`.
+    pub(in super::super) fn end_options_at_command(words: &mut Vec<&str>) {
+        let Some(subcommand) = Subcommand::all().find(|it| it.runs_command && after_name(it, words).is_some()) else {
+            return;
+        };
+        let mut at = subcommand.name.split(' ').count();
+        while at < words.len() && words[at] != "--" {
+            if !words[at].starts_with('-') {
+                return words.insert(at, "--");
+            }
+            let has_value = find(&[subcommand], words[at]).is_some_and(|opt| opt.takes == Takes::Required);
+            at += if has_value { 2 } else { 1 };
+        }
+    }
+
     /// The first operand; empty if there is none.
     pub(in super::super) fn operand(&self) -> &'a str {
         self.operands.first().copied().unwrap_or_default()
@@ -75,7 +90,8 @@ impl<'a> Arguments<'a> {
 
     /// Many subcommands take a missing value for "all" or "any", so an empty variable must not look like one.
     fn check_conditions(&self) -> Result<(), String> {
-        if !self.subcommand.passes_options && self.operands.iter().any(|word| is_blank(word)) {
+        let checked = if self.subcommand.runs_command { &self.operands[..1] } else { &self.operands[..] };
+        if !self.subcommand.passes_options && checked.iter().any(|word| is_blank(word)) {
             return Err(format!("an argument is empty\n{}", usage(&[self.subcommand])));
         }
         for (long, value) in &self.options {

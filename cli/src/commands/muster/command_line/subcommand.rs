@@ -24,6 +24,8 @@ pub(in super::super) struct Subcommand {
     pub(super) required: &'static [&'static str],
     /// All words after the name are operands, because they are for another program.
     pub(super) passes_options: bool,
+    /// The operands are a command line, so the options end at the first of them.
+    pub(super) runs_command: bool,
     /// Returns the exit code.
     pub(in super::super) run: fn(&Arguments<'_>) -> u8,
 }
@@ -39,6 +41,7 @@ impl Subcommand {
             options: &[],
             required: &[],
             passes_options: false,
+            runs_command: false,
             run,
         }
     }
@@ -65,6 +68,10 @@ impl Subcommand {
 
     pub(in super::super) const fn passes_options(self) -> Self {
         Self { passes_options: true, ..self }
+    }
+
+    pub(in super::super) const fn runs_command(self) -> Self {
+        Self { runs_command: true, ..self }
     }
 
     /// The subcommands that help lists, in its order.
@@ -94,6 +101,10 @@ impl Subcommand {
     pub(in super::super) fn synopsis(&self) -> String {
         let option =
             |opt: &Opt| if self.required.contains(&opt.long) { spelling(opt) } else { format!("[{}]", spelling(opt)) };
+        if self.runs_command {
+            let options: Vec<String> = self.acting().map(option).collect();
+            return format!("{} {} {}", self.name, options.join(" "), self.operands);
+        }
         std::iter::once(self.head()).chain(self.acting().map(option)).collect::<Vec<_>>().join(" ")
     }
 

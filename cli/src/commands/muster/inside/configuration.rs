@@ -1,0 +1,199 @@
+//! The configuration of the private cluster, from the outer job and the reports of the starters.
+
+use std::net::IpAddr;
+use std::path::Path;
+
+use muster_fields::own::hex;
+
+use super::messages::{Files, Report};
+use super::outer_job::{OuterJob, Share};
+use crate::connect::{host_name, own_name};
+
+/// Inner ids begin above the largest id of Slurm, so no `slurm-ID.out` of an outer job is overwritten.
+const LOWEST_JOB_ID: u64 = 100_000_000;
+const IDS_PER_RANGE: u64 = 100_000;
+/// A prime, with which all ids fit into a signed number of 32 bits.
+const RANGES: u64 = 19_997;
+/// Keeps the further clusters of one outer job away from the ranges of the next jobs.
+const RANGES_PER_STEP: u64 = 7_919;
+
+/// A lost node has killed its jobs after this lease, so they can run again without an administrator.
+const FENCE_CONF: &str = "ProofOfDeath=lease LeaseSec=60\n";
+const JOB_SUBMIT_LUA: &str = "\
+-- Any partition, QOS and reservation mean the nodes of the outer job.
+function slurm_job_submit(job)
+  job.partition = ''
+  job.qos = ''
+  job.reservation = ''
+  return slurm.SUCCESS
+end
+
+function slurm_job_modify()
+  return slurm.SUCCESS
+end
+";
+
+pub(super) struct Layout<'a> {
+    job: Option<&'a OuterJob>,
+    nodes: Vec<Node>,
+    pub(super) controllers: Vec<Controller>,
+}
+
+pub(super) struct Controller {
+    pub(super) name: String,
+    address: String,
+    /// The node whose starter runs it. `None`: the coordinator does.
+    pub(super) node: Option<String>,
+}
+
+struct Node {
+    report: Report,
+    share: Share,
+    address: String,
+}
+
+impl<'a> Layout<'a> {
+    pub(super) fn new(job: Option<&'a OuterJob>, reports: Vec<Report>, controllers: usize) -> Result<Self, String> {
+        let is_local = matches!(&reports[..], [only] if job.is_none() || is_own_node(only));
+        let mut nodes = Vec::new();
+        for report in reports {
+            let share = job.and_then(|job| job.shares.get(&report.node)).cloned().unwrap_or_default();
+            let address =
+                if is_local { "127.0.0.1" } else { share.address.as_deref().unwrap_or(&report.host) }.to_owned();
+            nodes.push(Node { report, share, address });
+        }
+        Ok(Self { job, controllers: place_controllers(&nodes, controllers)?, nodes })
+    }
+
+    /// The outer job and step, which tell this cluster from others. Outside a job, the pid stands for the job.
+    pub(super) fn outer_ids(&self) -> (u32, u32) {
+        let step = self.nodes.iter().map(|node| node.report.step).min().unwrap_or(0);
+        (self.job.map_or_else(std::process::id, |job| job.id), step)
+    }
+
+    /// `ports`: those of the controllers for commands, and for each other.
+    pub(super) fn files(&self, folder: &Path, ports: [u16; 2]) -> Files {
+        let mut files = Files::from([
+            ("slurm.conf".to_owned(), self.settings(folder, ports) + &self.resources()),
+            ("slurm.key".to_owned(), hex(&rand::random::<[u8; 32]>())),
+            ("job_submit.lua".to_owned(), JOB_SUBMIT_LUA.to_owned()),
+        ]);
+        if self.nodes.len() > 1 {
+            files.insert("fence.conf".to_owned(), FENCE_CONF.to_owned());
+        }
+        files
+    }
+
+    fn settings(&self, folder: &Path, [port, replica_port]: [u16; 2]) -> String {
+        let (dir, user) = (folder.display(), own_name());
+        let cluster = std::env::var("SLURM_CLUSTER_NAME").unwrap_or_else(|_| "inside".to_owned());
+        let (job, step) = self.outer_ids();
+        let first_id =
+            LOWEST_JOB_ID + (u64::from(job) + u64::from(step) * RANGES_PER_STEP) % RANGES * IDS_PER_RANGE + 1;
+        // Where the outer system has not said which CPUs are the job's, a binding would choose those of other jobs.
+        let binding = if self.nodes.iter().all(|node| node.report.is_bound) { "affinity" } else { "none" };
+        let memory =
+            self.nodes.iter().map(|node| node.memory_mib() / node.report.cpus.max(1)).min().unwrap_or(0).max(1);
+        format!(
+            "\
+# Written by muster inside.
+ClusterName={cluster}
+SlurmctldPort={port}
+SlurmctldParameters=muster_replica_port={replica_port}
+SlurmUser={user}
+SlurmdUser={user}
+AuthType=auth/slurm
+CommunicationParameters=disable_http
+TLSType=tls/s2n
+TLSParameters=ca_cert_file={dir}/pki/ca_cert.pem,\
+ctld_cert_file={dir}/pki/replica/%n_cert.pem,ctld_cert_key_file={dir}/pki/replica/%n_cert_key.pem,\
+slurmd_cert_file={dir}/pki/node/%n_cert.pem,slurmd_cert_key_file={dir}/pki/node/%n_cert_key.pem
+StateSaveLocation={dir}/state
+SlurmdSpoolDir={dir}/spool/%n
+SlurmdPidFile={dir}/run/%n.pid
+SlurmdParameters=config_overrides
+SlurmdTimeout=60
+ReturnToService=1
+ProctrackType=proctrack/linuxproc
+TaskPlugin=task/{binding}
+JobAcctGatherType=jobacct_gather/linux
+JobAcctGatherParams=DisableGPUAcct
+AccountingStorageType=accounting_storage/slurmdbd
+SelectType=select/cons_tres
+SelectTypeParameters=CR_Core_Memory
+DefMemPerCPU={memory}
+GresTypes=gpu
+SchedulerParameters=requeue_delay=1
+JobSubmitPlugins=lua
+EnforcePartLimits=ALL
+MailProg=/bin/true
+FirstJobId={first_id}
+MaxJobId=2147483647
+MaxJobCount=1000000
+MaxArraySize=1000001
+"
+        )
+    }
+
+    fn resources(&self) -> String {
+        let mut lines = Vec::new();
+        for Controller { name, address, .. } in &self.controllers {
+            lines.push(format!("SlurmctldHost={name}({address})"));
+        }
+        if let Some(licenses) = self.job.and_then(|job| job.licenses.as_ref()) {
+            lines.push(format!("Licenses={licenses}"));
+        }
+        lines.extend(self.nodes.iter().map(Node::line));
+        let partition = self.job.and_then(|job| job.partition.as_deref()).unwrap_or("debug");
+        lines.push(format!("PartitionName={partition} Nodes=ALL Default=YES\n"));
+        lines.join("\n")
+    }
+}
+
+impl Node {
+    fn memory_mib(&self) -> u64 {
+        if self.share.memory_mib == 0 { self.report.host_memory_mib } else { self.share.memory_mib }
+    }
+
+    fn line(&self) -> String {
+        let Report { node, port, cpus, gpus, .. } = &self.report;
+        let mut words = vec![
+            format!("NodeName={node} NodeAddr={} Port={port}", self.address),
+            format!("Sockets=1 CoresPerSocket={cpus} RealMemory={}", self.memory_mib()),
+        ];
+        match &self.share.gpu_type {
+            _ if *gpus == 0 => {}
+            Some(kind) => words.push(format!("Gres=gpu:{kind}:{gpus}")),
+            None => words.push(format!("Gres=gpu:{gpus}")),
+        }
+        if let Some(features) = &self.share.features {
+            words.push(format!("Features={features}"));
+        }
+        words.join(" ")
+    }
+}
+
+/// All controllers have the same port, so each needs an address of its own.
+fn place_controllers(nodes: &[Node], count: usize) -> Result<Vec<Controller>, String> {
+    // A site may call its nodes c1, c2 and so on, and all daemons have their logs in one folder.
+    let controller = |number: usize, address, node| Controller { name: format!("controller{number}"), address, node };
+    if nodes.iter().all(|node| node.address.parse::<IpAddr>().is_ok_and(|address| address.is_loopback())) {
+        return Ok((1..=count).map(|number| controller(number, format!("127.0.0.{number}"), None)).collect());
+    }
+    let own = nodes.iter().find(|node| is_own_node(&node.report));
+    let mut all = vec![controller(1, own.map_or_else(host_name, |node| node.address.clone()), None)];
+    for node in nodes {
+        if all.len() < count && all.iter().all(|other| other.address != node.address) {
+            all.push(controller(all.len() + 1, node.address.clone(), Some(node.report.node.clone())));
+        }
+    }
+    if all.len() < count {
+        return Err(format!("--controllers {count} needs a job on one host, or on at least {count}"));
+    }
+    Ok(all)
+}
+
+/// Whether the coordinator runs on this node. Under `salloc`, it may run on a login host.
+fn is_own_node(report: &Report) -> bool {
+    std::env::var("SLURMD_NODENAME").is_ok_and(|name| name == report.node)
+}

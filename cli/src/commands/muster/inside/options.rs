@@ -1,0 +1,48 @@
+//! The command line of `muster inside`.
+
+use std::path::PathBuf;
+
+use super::super::command_line::{Arguments, Subcommand, valued};
+use super::{coordinator, starter};
+
+pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
+    Subcommand::new("inside", coordinator::run)
+        .about("COMMAND...", "run a command with a private cluster on the nodes of this job")
+        .options(&[
+            valued("controllers", "N", "the number of controllers: 1 or 3 (default: 1)"),
+            valued("sacct", "FILE", "write the table of the inner jobs to this file (default: muster-JOB.STEP.sacct)"),
+            valued("tmp", "DIR", "a folder that each node has on a disk of its own (default: /tmp)"),
+        ])
+        .runs_command()
+        .exit_codes("that of COMMAND, or 1 if a signal or the job's time limit has ended the cluster")
+        .details(
+            "\
+For COMMAND, sbatch, srun and the other commands use the private cluster. It ends when COMMAND has ended and none of its jobs
+can still run. Outside a job, this machine is its only node. Options stand before COMMAND. Needs neither root nor munge.",
+        ),
+    Subcommand::new(starter::SUBCOMMAND, starter::run).about("FOLDER", ""),
+];
+
+pub(super) struct Options<'a> {
+    /// The program and its arguments.
+    pub(super) command: &'a [&'a str],
+    pub(super) controllers: usize,
+    pub(super) sacct: Option<PathBuf>,
+    pub(super) tmp: PathBuf,
+}
+
+impl<'a> Options<'a> {
+    pub(super) fn read(arguments: &'a Arguments<'a>) -> Result<Self, String> {
+        let controllers = match arguments.value("controllers") {
+            None | Some("1") => 1,
+            Some("3") => 3,
+            Some(_) => return Err("--controllers is 1 or 3".to_owned()),
+        };
+        Ok(Self {
+            command: &arguments.operands,
+            controllers,
+            sacct: arguments.value("sacct").map(PathBuf::from),
+            tmp: arguments.value("tmp").unwrap_or("/tmp").into(),
+        })
+    }
+}

@@ -1,0 +1,148 @@
+//! What the outer system's `scontrol` says about the job in which `muster inside` runs.
+
+use std::collections::BTreeMap;
+use std::process::Stdio;
+use std::time::Duration;
+
+use muster_dialect::{hostlist, time};
+use tokio::sync::mpsc::UnboundedSender;
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+use super::super::links::failure_at;
+use super::environment::outer_command;
+
+/// The time between two questions for the job's nodes and time limit.
+const POLL_INTERVAL: Duration = Duration::from_secs(30);
+/// The cluster ends so many seconds before the time limit, or a quarter of a short limit before it.
+const MARGIN_S: u64 = 30;
+
+pub(super) struct OuterJob {
+    pub(super) id: u32,
+    pub(super) partition: Option<String>,
+    pub(super) account: Option<String>,
+    pub(super) licenses: Option<String>,
+    /// By the names of the nodes.
+    pub(super) shares: BTreeMap<String, Share>,
+    /// When the cluster has to end.
+    deadline: Option<Instant>,
+}
+
+/// What the job has on one node.
+#[derive(Clone, Default)]
+pub(super) struct Share {
+    /// 0: the outer system does not count memory.
+    pub(super) memory_mib: u64,
+    pub(super) gpus: usize,
+    /// `None` also if the GPUs have several types.
+    pub(super) gpu_type: Option<String>,
+    pub(super) address: Option<String>,
+    pub(super) features: Option<String>,
+}
+
+impl OuterJob {
+    /// `None`: this process runs outside a job.
+    pub(super) async fn find() -> Result<Option<Self>, String> {
+        let id = std::env::var("SLURM_JOB_ID").unwrap_or_default();
+        if id.is_empty() {
+            return Ok(None);
+        }
+        let mut job = Self::read(id.parse().map_err(|_| format!("SLURM_JOB_ID={id} is not the id of a job"))?).await?;
+        let names = hostlist::fold_sorted(&Vec::from_iter(job.shares.keys()));
+        // PrivateData can hide the nodes. They then have no features, and their host names serve as addresses.
+        for line in scontrol(&["-o", "show", "node", &names]).await.unwrap_or_default().lines() {
+            if let Some(share) = field(line, "NodeName").and_then(|name| job.shares.get_mut(&name)) {
+                share.address = field(line, "NodeAddr");
+                share.features = field(line, "ActiveFeatures");
+            }
+        }
+        Ok(Some(job))
+    }
+
+    /// Returns shortly before the time limit. Until then, it sends the name of each node that the job loses.
+    pub(super) async fn watch(&self, lost: UnboundedSender<String>) {
+        let mut deadline = self.deadline;
+        let mut nodes: Vec<&String> = self.shares.keys().collect();
+        while deadline.is_none_or(|deadline| Instant::now() < deadline) {
+            let limit = |at: Instant| deadline.map_or(at, |deadline| deadline.min(at));
+            sleep_until(limit(Instant::now() + POLL_INTERVAL)).await;
+            // An outer controller that does not answer changes nothing.
+            let Ok(Ok(now)) = timeout_at(limit(Instant::now() + POLL_INTERVAL), Self::read(self.id)).await else {
+                continue;
+            };
+            deadline = now.deadline;
+            for node in nodes.extract_if(.., |node| !now.shares.contains_key(node.as_str())) {
+                _ = lost.send(node.clone());
+            }
+        }
+    }
+
+    async fn read(id: u32) -> Result<Self, String> {
+        let text = scontrol(&["-d", "show", "job", &id.to_string()]).await?;
+        Self::parse(id, &text).ok_or(format!("scontrol shows no nodes for job {id}, which SLURM_JOB_ID names"))
+    }
+
+    fn parse(id: u32, text: &str) -> Option<Self> {
+        // The id of an array or of a heterogeneous job shows several records. The first line has the name, a free text.
+        let record = text.split("\n\n").find(|record| record.trim_start().starts_with(&format!("JobId={id} ")))?;
+        let (_, record) = record.trim_start().split_once('\n')?;
+        let mut shares = BTreeMap::new();
+        for node in hostlist::parse(&field(record, "NodeList")?).ok()? {
+            shares.insert(node, Share::default());
+        }
+        for line in record.lines().filter(|line| line.trim_start().starts_with("Nodes=") && line.contains(" CPU_IDs="))
+        {
+            for node in hostlist::parse(&field(line, "Nodes")?).ok()? {
+                shares.entry(node).and_modify(|share| *share = Share::parse(line));
+            }
+        }
+        let seconds = |key: &str| time::parse_seconds(&field(record, key)?).ok()?;
+        let usable_s = seconds("TimeLimit").map(|limit| limit - MARGIN_S.min(limit / 4));
+        let left_s = usable_s.map(|usable| usable.saturating_sub(seconds("RunTime").unwrap_or(0)));
+        Some(Self {
+            id,
+            partition: field(record, "Partition"),
+            account: field(record, "Account"),
+            licenses: field(record, "LicensesAlloc").or_else(|| field(record, "Licenses")),
+            shares,
+            deadline: left_s.map(|left| Instant::now() + Duration::from_secs(left)),
+        })
+    }
+}
+
+impl Share {
+    /// Reads a line such as `Nodes=n1 CPU_IDs=0-1 Mem=1000 GRES=gpu:a100:2(IDX:0,3)`.
+    fn parse(line: &str) -> Self {
+        let memory_mib = field(line, "Mem").and_then(|text| text.parse().ok()).unwrap_or(0);
+        let mut share = Self { memory_mib, ..Self::default() };
+        for gpu in
+            field(line, "GRES").unwrap_or_default().split([',', '(']).filter_map(|gres| gres.strip_prefix("gpu:"))
+        {
+            let (kind, count) = gpu.rsplit_once(':').map_or((None, gpu), |(kind, count)| (Some(kind), count));
+            let Ok(count @ 1..) = count.parse::<usize>() else { continue };
+            share.gpu_type = if share.gpus == 0 { kind.map(str::to_owned) } else { None };
+            share.gpus += count;
+        }
+        share
+    }
+}
+
+async fn scontrol(words: &[&str]) -> Result<String, String> {
+    let output = outer_command("scontrol").args(words).stdin(Stdio::null()).kill_on_drop(true).output().await;
+    let output = output.map_err(failure_at("scontrol".as_ref()))?;
+    if !output.status.success() {
+        return Err(format!(
+            "scontrol {} failed: {}",
+            words.join(" "),
+            String::from_utf8_lossy(&output.stderr).trim_end()
+        ));
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+/// The value of the first `KEY=VALUE`, unless it is empty.
+fn field(text: &str, key: &str) -> Option<String> {
+    match text.split_whitespace().find_map(|word| word.strip_prefix(key)?.strip_prefix('='))? {
+        "" | "(null)" => None,
+        value => Some(value.to_owned()),
+    }
+}

@@ -1,0 +1,110 @@
+//! How the coordinator runs the starters: with the outer `srun`, or as its own child outside a job.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+use std::process::Stdio;
+
+use muster_dialect::hostlist;
+use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
+use tokio::process::{ChildStdin, Command};
+use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+
+use super::super::links::{failure_at, own_program};
+use super::environment::{outer_command, remove_job_variables};
+use super::messages::{Report, Setup};
+use super::outer_job::OuterJob;
+use super::starter::SUBCOMMAND;
+
+/// One task on each node gets the job's whole share there, and the step survives the end of any task or node.
+const SRUN_OPTIONS: &str = "--job-name=muster-inside --overlap --whole --mem=0 --ntasks-per-node=1 --cpu-bind=none \
+    --mpi=none --no-kill --kill-on-bad-exit=0 --wait=0 --export=ALL --chdir=/";
+
+pub(super) struct Starters {
+    count: usize,
+    inputs: Vec<ChildStdin>,
+    /// It has one report of each starter, and an error for each failure. It closes when all have ended.
+    reports: UnboundedReceiver<Result<Report, String>>,
+}
+
+impl Starters {
+    pub(super) fn spawn(job: Option<&OuterJob>, folder: &Path) -> Result<Self, String> {
+        let (sender, reports) = unbounded_channel();
+        let mut inputs = Vec::new();
+        for mut command in commands(job, &own_program()?) {
+            command.arg(SUBCOMMAND).arg(folder).stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0);
+            let mut child = command.spawn().map_err(failure_at(command.as_std().get_program().as_ref()))?;
+            inputs.extend(child.stdin.take());
+            let mut lines = BufReader::new(child.stdout.take().expect("it is piped")).split(b'\n');
+            let sender = sender.clone();
+            tokio::spawn(async move {
+                while let Ok(Some(line)) = lines.next_segment().await {
+                    if let Some(report) = Report::parse(&String::from_utf8_lossy(&line)).transpose() {
+                        _ = sender.send(report);
+                    }
+                }
+                _ = child.wait().await;
+                _ = sender.send(Err("the step that starts the nodes has ended".to_owned()));
+            });
+        }
+        Ok(Self { count: job.map_or(1, |job| job.shares.len()), inputs, reports })
+    }
+
+    /// Waits for the report of each node.
+    pub(super) async fn reports(&mut self) -> Result<Vec<Report>, String> {
+        let mut all = Vec::new();
+        while all.len() < self.count {
+            all.push(self.next_report().await?);
+        }
+        all.sort_by_cached_key(|report| (report.node.len(), report.node.clone()));
+        Ok(all)
+    }
+
+    pub(super) async fn next_report(&mut self) -> Result<Report, String> {
+        self.reports.recv().await.ok_or("all nodes have ended")?
+    }
+
+    /// Standard input keeps the keys out of command lines, variables and shared file systems.
+    pub(super) async fn send(&mut self, setup: &Setup) -> Result<(), String> {
+        for input in &mut self.inputs {
+            input
+                .write_all(setup.line().as_bytes())
+                .await
+                .map_err(|error| format!("cannot reach the nodes: {error}"))?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn tell_to_end(&mut self) {
+        self.inputs.clear();
+    }
+
+    pub(super) async fn wait_for_end(&mut self) {
+        while self.reports.recv().await.is_some() {}
+    }
+}
+
+/// Slurm gives a step the same number of GPUs on each node. So there is one step for each number that the job has.
+fn commands(job: Option<&OuterJob>, program: &Path) -> Vec<Command> {
+    let Some(job) = job else {
+        let mut command = Command::new(program);
+        remove_job_variables(&mut command, &[]);
+        return vec![command];
+    };
+    let mut groups: BTreeMap<usize, Vec<&str>> = BTreeMap::new();
+    for (node, share) in &job.shares {
+        groups.entry(share.gpus).or_default().push(node);
+    }
+    let srun = |(gpus, nodes): (usize, Vec<&str>)| {
+        let mut command = outer_command("srun");
+        command.args(SRUN_OPTIONS.split(' '));
+        command.arg(format!("--nodes={}", nodes.len()));
+        command.arg(format!("--ntasks={}", nodes.len()));
+        command.arg(format!("--nodelist={}", hostlist::fold_sorted(&nodes)));
+        if gpus > 0 {
+            command.arg(format!("--gpus-per-node={gpus}")).arg("--gpu-bind=none");
+        }
+        command.arg(program);
+        command
+    };
+    groups.into_iter().map(srun).collect()
+}
