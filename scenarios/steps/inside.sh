@@ -1,0 +1,18 @@
+#!/bin/bash
+# muster inside keeps to its CPUs and GPUs, admits only its owner, and leaves nothing: outside a job, and in one of Muster.
+# Muster's own: docs/using/inside.md
+. "$(dirname "$0")/../lib/scenario.sh"
+. "$SCENARIOS/lib/inside.sh"
+start_site outer
+
+# Outside a job, the caller's mask and variable count. The command gets its own options and empty words.
+cpu=$(grep Cpus_allowed_list /proc/self/status | grep -oE '[0-9]+$')
+# shellcheck disable=SC2016 # the task expands them
+CUDA_VISIBLE_DEVICES=GPU-c,GPU-d must as alice taskset -c "$cpu" muster inside --tmp "$PRIVATE" --sacct table \
+  srun -Q --gpus=1 sh -c 'echo $# $CUDA_VISIBLE_DEVICES $(grep Cpus_allowed_list /proc/self/status)' sh --help ''
+expect "2 GPU-c Cpus_allowed_list: $cpu" "$OUT$ERR" "a task outside a job"
+expect_part COMPLETED "$(cat table)" "the table of --sacct"
+expect '' "$(leftovers)" "what is left"
+
+case_shares
+case_other_user_and_scancel
