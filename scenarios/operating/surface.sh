@@ -82,6 +82,7 @@ dev --dir missing/dir --controllers 3 --nodes 2
 dev --dir missing/dir --clusters 2
 dev --dir missing/dir --gpus 2 --set KillWait=5
 dev restart c1 --dir missing/dir
+inside --controllers 3 --sacct table --tmp /missing true
 manuals manuals
 init --name c1
 init --prepare
