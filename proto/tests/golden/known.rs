@@ -32,7 +32,7 @@ known! {
         AdvancePower Power
         AdvanceReservations DeleteReservation NameListChange NextOccurrence PutReservation ReservationRow ReservationUser
         AdoptAttempts Adoption AdoptionRow ArrayTask EndAdoption NodeAttempt NodeStep
-        Import ImportedNodeTime ImportedResources ImportedRun ImportedUsage NodeSpan
+        Import ImportedNodeTime ImportedResources ImportedRun ImportedUsage MoveStage SlurmMove NodeSpan
         JobNotice
         AdvanceFeed BeginStageIn Buffer BufferRequest FinishBufferCall FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
         AuditRow CodedRefusal Logging QueueTimes RecordAudit SetLogging
