@@ -24,6 +24,7 @@ drains() { scontrol -o show node | sed -n 's/^NodeName=\([^ ]*\).* Reason=\(.*\)
   node n1 DOWN gone Weight=7
   node m1 IDLE+DRAIN 'bad DIMM a=b' 'Comment=rack 4'
   node m2 DOWN fan
+  node d1 DOWN+DYNAMIC_NORM disk CPUTot=2
   node m3 IDLE+DRAIN muster
 } >old/nodes
 printf 'PartitionName=main\n   AllowAccounts=physics Default=YES\n' >old/partitions
@@ -45,7 +46,8 @@ expect '' "$(drains; strigger --get; scrontab -u bob -l 2>/dev/null; find . -nam
 
 must muster import slurm --from old
 for part in 'NodeName=n1 Weight=7' 'PartitionName=main AllowAccounts=physics' 'n1 Reason=gone' 'SuspendExcNodes=m3,n1' \
-  'part of the move: stop' '3, for job 5017' 'crontabs, until --last: bob' 'NOT be read: licenses'; do
+  'part of the move: stop' '3, for job 5017' 'crontabs, until --last: bob' 'NOT be read: licenses' \
+  'NodeName=d1 CPUs=2' 'd1 Reason=disk'; do
   expect_part "$part" "$OUT" "the summary"
 done
 expect 'm1 bad DIMM a=b / m2 fan' "$(drains)" "drains"

@@ -50,6 +50,11 @@ pub(super) fn import(nodes: &Listings, source: &Source, target: &Target, summary
         target.change(&[&command[..], &settings[..]].concat()).map_err(|why| format!("node {names}: {why}"))?;
         summary.add("node", format!("{names} {}", settings.join(" ")));
     }
+    for (name, old) in nodes.slurm.iter().filter(|(name, _)| !nodes.muster.contains_key(*name)) {
+        if let Some(reason) = fault(old) {
+            summary.leave_out("drains of nodes that Muster lacks", format!("{name} Reason={reason}"));
+        }
+    }
     ask_for_exclusion(source, moved, summary);
     Ok(())
 }

@@ -81,3 +81,15 @@ fn needs_of_line(line: &str) -> Vec<String> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_options_of_the_submit_command_count() {
+        assert_eq!(needs_of_line("/usr/bin/sbatch -N2 --odd=1 job.sh"), ["option --odd"]);
+        assert_eq!(needs_of_line("sbatch -L a:2,b@flex job.sh --odd"), ["license a", "license b@flex"]);
+        assert_eq!(needs_of_line("sbatch --wrap ls --odd"), [""; 0]);
+    }
+}
