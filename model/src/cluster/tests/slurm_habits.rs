@@ -234,6 +234,18 @@ fn a_failed_dependency_cancels_a_requeued_job_again_unless_it_is_held() {
 }
 
 #[test]
+fn a_job_is_not_requeued_when_the_result_that_it_needs_is_purged() {
+    let mut scene = site(CONF);
+    let first = scene.submit(batch());
+    let job_id = scene.job(first).row.job_id;
+    let [strict, lax] = [Kind::AfterOk, Kind::AfterAny].map(|kind| cancelled(&mut scene, after(kind, [job_id])));
+    scene.cancel(0, job_id);
+    scene.later(3_600_000);
+    scene.lead(Body::PurgeJobs(muster_proto::durable::PurgeJobs { sluids: vec![first] }));
+    assert_eq!([strict, lax].map(|sluid| is_requeued(&mut scene, sluid)), [false, true]);
+}
+
+#[test]
 fn a_requeued_job_waits_only_for_dependencies_that_are_still_open() {
     let mut scene = site(CONF);
     let first = scene.submit(batch());

@@ -2,6 +2,7 @@
 
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
+use muster_proto::durable::dependency_term::Kind;
 use muster_proto::durable::{EndCause, HoldKind, JobKind, Origin, RefusalCode, RequeueJob, Suspension, command::Body};
 
 use crate::cluster::budget::Budget;
@@ -68,12 +69,24 @@ impl Cluster {
             _ => {
                 if self.has(Feature::CancelledKeepScripts) {
                     // A job that never ran still has its dependencies.
+                    self.check_results_known(job)?;
                     self.check_dependency_room(job.spec())?;
                     self.check_circle(job, None, job.spec())?;
                 }
                 self.check_account_limits(job.spec(), job.row.het_size.max(1).into(), &[])
             }
         }
+    }
+
+    /// A purged job would count as a success, although its failure may have cancelled this one.
+    fn check_results_known(&self, job: &Job) -> Result<(), Refusal> {
+        for term in job.spec().dependency.iter().flat_map(|dependency| &dependency.terms) {
+            let needs_result = matches!(term.kind(), Kind::AfterOk | Kind::AfterNotOk | Kind::AfterCorr);
+            if needs_result && self.jobs.get(term.sluid).is_none() {
+                return Err(errno::ESLURM_DEPENDENCY.into());
+            }
+        }
+        Ok(())
     }
 
     fn script_is_gone(&self) -> Refusal {
