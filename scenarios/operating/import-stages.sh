@@ -21,7 +21,7 @@ reservation() {
 drains() { scontrol -o show node | sed -n 's/^NodeName=\([^ ]*\).* Reason=\(.*\) \[.*/\1 \2/p' | one_line; }
 
 {
-  node n1 DOWN gone Weight=7
+  node n1 DOWN gone 'Weight=7 Gres=(null)'
   node m1 IDLE+DRAIN 'bad DIMM a=b' 'Comment=rack 4'
   node m2 DOWN fan
   node d1 DOWN+DYNAMIC_NORM disk CPUTot=2
@@ -45,7 +45,7 @@ must muster import slurm --from old --last --dry-run
 expect '' "$(drains; strigger --get; scrontab -u bob -l 2>/dev/null; find . -name 'slurm-jobs-*')" "after a dry run"
 
 must muster import slurm --from old
-for part in 'NodeName=n1 Weight=7' 'PartitionName=main AllowAccounts=physics' 'n1 Reason=gone' 'SuspendExcNodes=m3,n1' \
+for part in 'NodeName=n1 Weight=7 # without Gres' 'PartitionName=main AllowAccounts=physics' 'n1 Reason=gone' 'SuspendExcNodes=m3,n1' \
   'part of the move: stop' '3, for job 5017' 'crontabs, until --last: bob' 'NOT be read: licenses' \
   'NodeName=d1 CPUs=2' 'd1 Reason=disk'; do
   expect_part "$part" "$OUT" "the summary"

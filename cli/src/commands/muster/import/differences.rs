@@ -56,6 +56,7 @@ pub(super) fn of_licenses(licenses: &Listings, summary: &mut Summary) {
 /// `KEY=VALUE …` with Slurm's values, for the compared keys that differ. `None`: there is none.
 pub(super) fn settings(old: &Shown, own: Option<&Shown>, is_compared: impl Fn(&str) -> bool) -> Option<String> {
     let mut words = Vec::new();
+    let mut unset = Vec::new();
     for (key, value) in old.values.iter().filter(|(key, _)| is_compared(key)) {
         let is_same = match own {
             None => value.is_empty() || DEFAULTS.contains(&value.as_str()),
@@ -63,15 +64,22 @@ pub(super) fn settings(old: &Shown, own: Option<&Shown>, is_compared: impl Fn(&s
             Some(own) if value == "NO" && own.get(key).is_empty() => true,
             Some(own) => items(value) == items(own.get(key)),
         };
-        if !is_same {
-            words.push(match key.as_str() {
-                "AvailableFeatures" => format!("Features={value}"),
-                "CPUTot" => format!("CPUs={value}"),
-                "Gres" => format!("Gres={}", items(value).join(",")),
-                "JobDefaults" => value.replace(',', " "),
-                _ => format!("{key}={value}"),
-            });
+        let key = match key.as_str() {
+            "AvailableFeatures" => "Features",
+            "CPUTot" => "CPUs",
+            key => key,
+        };
+        match key {
+            _ if is_same => {}
+            // slurm.conf takes no empty value.
+            _ if value.is_empty() => unset.push(key),
+            "Gres" => words.push(format!("Gres={}", items(value).join(","))),
+            "JobDefaults" => words.push(value.replace(',', " ")),
+            _ => words.push(format!("{key}={value}")),
         }
+    }
+    if !unset.is_empty() {
+        words.push(format!("# without {}", unset.join(", ")));
     }
     if words.is_empty() { None } else { Some(words.join(" ")) }
 }
