@@ -40,6 +40,8 @@ const BANNED_IN_COMMANDS: &[(&str, &str)] =
 
 /// It binds ports only to find free ones for its daemons, and accepts no connection.
 const PORT_FINDER: &str = "cli/src/commands/muster/dev/configuration.rs";
+/// Its socket is in a folder that only the user can enter, and takes only the name of a daemon.
+const DEV_SOCKET: &str = "cli/src/commands/muster/dev/restart.rs";
 
 /// One line for each forbidden word, with file and line.
 pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
@@ -53,7 +55,7 @@ pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
         for path in files(&root.join(folder), "rs")? {
             let text = std::fs::read_to_string(&path)?;
             let shown = path.strip_prefix(root).unwrap_or(&path).display().to_string();
-            if !is_test(&shown) && shown != PORT_FINDER {
+            if !is_test(&shown) && shown != DEV_SOCKET && shown != PORT_FINDER {
                 found.extend(file_breaches(&shown, &text, &banned));
             }
         }
