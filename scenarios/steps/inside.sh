@@ -2,7 +2,7 @@
 # muster inside keeps to its CPUs and GPUs, admits only its owner, and leaves nothing: outside a job, and in one of Muster.
 # Muster's own: docs/using/inside.md
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/inside.sh"
+. "$(dirname "$0")/../lib/inside.sh"
 start_site outer
 
 # Outside a job, the caller's mask and variable count. The command gets its own options and empty words.
@@ -13,6 +13,12 @@ CUDA_VISIBLE_DEVICES=GPU-c,GPU-d must as alice taskset -c "$cpu" muster inside -
 expect "2 GPU-c Cpus_allowed_list: $cpu" "$OUT$ERR" "a task outside a job"
 expect_part COMPLETED "$(cat table)" "the table of --sacct"
 expect '' "$(leftovers)" "what is left"
+
+# A starter takes neither a folder of another user, nor one with another purpose.
+as bob mkdir -m 777 muster-inside-0
+as alice mkdir -m 700 own
+expect_part 'not a private folder' "$(words as alice muster inside-node muster-inside-0)" "bob's folder"
+expect_part 'not a folder of muster inside' "$(words as alice muster inside-node own)" "another folder"
 
 case_shares
 case_other_user_and_scancel

@@ -93,6 +93,17 @@ pub(super) fn gres_conf(options: &Options, devices: &Path) -> String {
     format!("NodeName=n[1-{}] Name=gpu Type={GPU_TYPE} File={files}\n", options.nodes)
 }
 
+/// Returns a port that is free on all addresses, and the listener that keeps it free.
+pub(in super::super) fn reserve_port() -> Result<(u16, TcpListener), String> {
+    for _ in 0..PORT_TRIES_MAX {
+        let port = rand::random_range(FIRST_PORTS);
+        if let Ok(listener) = TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)) {
+            return Ok((port, listener));
+        }
+    }
+    Err(format!("no port from {} to {} is free", FIRST_PORTS.start, FIRST_PORTS.end))
+}
+
 /// The first of successive free ports: those of the controllers, and one for each node.
 pub(super) fn first_free_port(options: &Options) -> Result<u16, String> {
     let count = CONTROLLER_PORTS + options.nodes;

@@ -92,7 +92,7 @@ pub(in super::super) fn make_folder(path: &Path) -> Result<(), String> {
     DirBuilder::new().recursive(true).mode(0o755).create(path).map_err(failure_at(path))
 }
 
-pub(in super::super) fn write(path: &Path, content: &[u8]) -> Result<(), String> {
+pub(super) fn write(path: &Path, content: &[u8]) -> Result<(), String> {
     let file = File::options().write(true).create_new(true).mode(0o600).open(path);
     file.and_then(|mut file| file.write_all(content)).map_err(failure_at(path))
 }

@@ -16,6 +16,7 @@ use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::timeout;
 
+pub(super) use self::configuration::reserve_port;
 use self::folder::Folder;
 use self::options::Options;
 pub(super) use self::options::SUBCOMMANDS;

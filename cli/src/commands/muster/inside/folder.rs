@@ -16,6 +16,7 @@ use super::super::dev::processes::{Processes, Programs};
 use super::super::links::failure_at;
 use super::messages::Files;
 
+const NAME_PREFIX: &str = "muster-inside-";
 /// The path of a Unix socket has 107 bytes at most, and this folder and a controller's socket add 62 to `--tmp`.
 const TMP_BYTES_MAX: usize = 45;
 /// How long a process that leaves waits for the others. They may be killed before they can remove the folder.
@@ -39,11 +40,15 @@ impl Folder {
                 "{text}: --tmp needs a path of at most {TMP_BYTES_MAX} bytes, without special characters"
             ));
         }
-        Self::enter(&tmp.join(format!("muster-inside-{:016x}", rand::random::<u64>())))
+        Self::enter(&tmp.join(format!("{NAME_PREFIX}{:016x}", rand::random::<u64>())))
     }
 
     /// Creates it if this host lacks it.
     pub(super) fn enter(path: &Path) -> Result<Self, String> {
+        // It is removed in the end, so a starter that is run by hand must not take any other folder.
+        if !path.file_name().is_some_and(|name| name.to_string_lossy().starts_with(NAME_PREFIX)) {
+            return Err(format!("{} is not a folder of muster inside", path.display()));
+        }
         match DirBuilder::new().mode(0o700).create(path) {
             Ok(()) => fill(path).inspect_err(|_| _ = fs::remove_dir_all(path))?,
             Err(error) if error.kind() == ErrorKind::AlreadyExists => check_private(path)?,

@@ -15,7 +15,7 @@ const STUCK_AFTER: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
 /// Failed listings in a row that end the cluster. One may fail when a controller ends.
 const FAILURES_MAX: u32 = 3;
-/// Unfinished jobs that are printed. The table of sacct has all.
+/// Unfinished jobs that are printed. The file has all.
 const LISTED_JOBS_MAX: usize = 50;
 const COLUMNS: &str = "JobID%20,JobName%30,State%20,ExitCode,Start,Elapsed,AllocCPUS,MaxRSS,NodeList%30";
 
@@ -62,7 +62,11 @@ pub(super) async fn close(processes: &mut Processes, table: &Path) -> Result<(),
         REPORTER.error(&format!("{title}\n{}", listed.join("\n")));
         processes.run(&["scancel", "--me"]).await?;
     }
-    let text = processes.run(&["sacct", "--starttime=2000-01-01", "--format", COLUMNS]).await?;
+    let mut text = processes.run(&["sacct", "--starttime=2000-01-01", "--format", COLUMNS]).await?;
+    if !unfinished.is_empty() {
+        // sacct leaves out the jobs that were never eligible.
+        text += &format!("\nUnfinished, and cancelled at the end:\n{unfinished}");
+    }
     let has_jobs = text.lines().count() > 2;
     if has_jobs {
         std::fs::write(table, text).map_err(failure_at(table))?;

@@ -5,12 +5,12 @@ use std::fs;
 use std::path::Path;
 
 use super::super::dev::processes::Processes;
+use super::super::dev::reserve_port;
 use super::super::links::failure_at;
 use super::configuration::Layout;
 use super::folder::Folder;
 use super::messages::{Files, Setup};
 use super::outer_job::OuterJob;
-use super::starter::reserve_port;
 use super::starters::Starters;
 use crate::connect::own_name;
 

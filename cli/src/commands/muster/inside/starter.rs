@@ -1,6 +1,5 @@
 //! The process of `muster inside` on each node.
 
-use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 use std::{env, io};
 
@@ -9,7 +8,7 @@ use tokio::task::spawn_blocking;
 
 use super::super::command_line::Arguments;
 use super::super::dev::processes::Programs;
-use super::super::dev::stop_signal;
+use super::super::dev::{reserve_port, stop_signal};
 use super::super::{REPORTER, print, told};
 use super::folder::Folder;
 use super::guard::run_guarded;
@@ -18,10 +17,6 @@ use crate::connect::{block_on, host_name};
 
 /// Help does not list it.
 pub(super) const SUBCOMMAND: &str = "inside-node";
-/// The kernel gives higher ports to outgoing connections, which could take a chosen one.
-const PORTS: std::ops::Range<u16> = 20_000..32_000;
-/// Random ports that are tried.
-const PORT_TRIES_MAX: usize = 200;
 
 pub(super) fn run(arguments: &Arguments<'_>) -> u8 {
     let fail = |why: String| {
@@ -33,17 +28,6 @@ pub(super) fn run(arguments: &Arguments<'_>) -> u8 {
         Ok(folder) => run_guarded(&folder, || block_on(serve(&folder)).map_or_else(fail, |()| 0)),
         Err(why) => fail(why),
     }
-}
-
-/// Returns a free port, and the listener that keeps it free.
-pub(super) fn reserve_port() -> Result<(u16, TcpListener), String> {
-    for _ in 0..PORT_TRIES_MAX {
-        let port = rand::random_range(PORTS);
-        if let Ok(listener) = TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)) {
-            return Ok((port, listener));
-        }
-    }
-    Err(format!("no port from {} to {} is free", PORTS.start, PORTS.end))
 }
 
 async fn serve(folder: &Folder) -> Result<(), String> {
