@@ -10,9 +10,10 @@ use tokio::process::Command;
 /// because the outer system may be newer than this program.
 const JOB_VARIABLES: [&str; 4] = ["SLURM_", "SLURMD_", "SRUN_", "PMI_"];
 /// The beginnings of variables with which a command finds the outer cluster and job.
-const OUTER_ADDRESS: [&str; 7] = [
+const OUTER_ADDRESS: [&str; 8] = [
     "SLURM_CLUSTER_NAME",
     "SLURM_CONF",
+    "SLURM_HET_SIZE",
     "SLURM_JOB_ID",
     "SLURM_JWT",
     "SLURM_SACK",
