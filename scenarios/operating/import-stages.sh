@@ -5,6 +5,7 @@ HERE=$(dirname "$(readlink -f "$0")")
 . "$HERE/../lib/scenario.sh"
 start_site policy ScronParameters=enable
 EDITOR="sed -i \\\$aNodeName=m[1-3]" must muster config edit --why test
+EDITOR="printf '%s\n' 'NodeName=k1 State=CLOUD' SuspendProgram=/bin/true ResumeProgram=/bin/true SuspendTime=9999 >>" must muster config edit
 cp -r "$HERE/old-site/later" old
 echo 1714521600 >old/until
 : >old/events
@@ -26,6 +27,7 @@ drains() { scontrol -o show node | sed -n 's/^NodeName=\([^ ]*\).* Reason=\(.*\)
   node m2 DOWN fan
   node d1 DOWN+DYNAMIC_NORM disk CPUTot=2
   node m3 IDLE+DRAIN muster
+  node k1 IDLE+CLOUD ''
 } >old/nodes
 printf 'PartitionName=main\n   AllowAccounts=physics Default=YES\n' >old/partitions
 {
@@ -47,7 +49,7 @@ expect '' "$(drains; strigger --get; scrontab -u bob -l 2>/dev/null; find . -nam
 must muster import slurm --from old
 for part in 'NodeName=n1 Weight=7 # without Gres' 'PartitionName=main AllowAccounts=physics' 'n1 Reason=gone' 'SuspendExcNodes=m3,n1' \
   'part of the move: stop' '3, for job 5017' 'crontabs, until --last: bob' 'NOT be read: licenses' \
-  'NodeName=d1 CPUs=2' 'd1 Reason=disk'; do
+  'NodeName=d1 CPUs=2' 'd1 Reason=disk' 'the reason slurm: k1'; do
   expect_part "$part" "$OUT" "the summary"
 done
 expect 'm1 bad DIMM a=b / m2 fan' "$(drains)" "drains"
@@ -57,13 +59,14 @@ expect_part CoreCnt=5 "$(scontrol show reservation cores)"
 expect_part 'job 5017 belongs to Slurm' "$(words sbatch -d afterany:5017 --wrap true)"
 expect_part 'm[1-3]: left to Slurm' "$(muster doctor --no-jobs)"
 
-# m1 moves while it is broken, and m2 was repaired. The last import can be repeated.
-{ node m1 IDLE+DRAIN muster && node m2 IDLE ''; } >old/nodes
+# m1 moves while it is broken, and only Muster has a drain of m2. The last import can be repeated.
+{ node m1 IDLE+DRAIN muster && node m2 IDLE '' && node k1 IDLE+CLOUD ''; } >old/nodes
 must muster import slurm --from old --last
 as alice cmp old/script-5017 slurm-jobs-*/alice/5017.sh || wrong "the script was not saved for its owner"
 must muster import slurm --from old --last
 expect_match '.*--clear --id=1.*scrontab -u bob -r.*scancel --state=PENDING 5017.*' "$OUT" "the commands for Slurm"
-expect 'm1 bad DIMM a=b' "$(drains)" "drains at the end"
+expect_part 'drains that only Muster has, kept: m2' "$OUT"
+expect 'm1 bad DIMM a=b / m2 fan' "$(drains)" "drains at the end"
 expect '1 node n1 down 20 root PERM /bin/echo a b' "$(words strigger --get --noheader)" "triggers"
 must sbatch -d afterany:5017 --wrap true
 

@@ -158,7 +158,7 @@ fn import_controller(
     differences::of_nodes(&nodes, summary);
     differences::of_partitions(&partitions, summary);
     differences::of_licenses(&licenses, summary);
-    nodes::import(&nodes, source, target, summary)?;
+    nodes::import(&nodes, source, target, is_last, summary)?;
 
     // A reservation can have a remote license, and a crontab can use both.
     let last = LastImport { source, target, is_due: is_last };

@@ -1,4 +1,4 @@
-//! Drains and comments of nodes. A node follows Slurm until it joins, and is never changed afterwards.
+//! Drains and comments of nodes. A node gets Slurm's until it joins, and is never changed afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,12 +15,22 @@ use super::target::Target;
 pub(super) const LEFT_TO_MUSTER: &str = "muster";
 /// Slurm says this of each node whose slurmd was stopped, so it does not mean that the node is broken.
 const SILENT: &str = "Not responding";
+const POWERED_BY_BOTH: &str = "nodes that both systems may switch on and off; drain Slurm's with the reason slurm";
 const LABELS: [&str; 4] = ["Comment", "Extra", "InstanceId", "InstanceType"];
 
-pub(super) fn import(nodes: &Listings, source: &Source, target: &Target, summary: &mut Summary) -> Result<(), String> {
+pub(super) fn import(
+    nodes: &Listings,
+    source: &Source,
+    target: &Target,
+    is_last: bool,
+    summary: &mut Summary,
+) -> Result<(), String> {
     let mut updates: BTreeMap<Vec<String>, Vec<String>> = BTreeMap::new();
     let mut moved = Vec::new();
-    for info in target.nodes()? {
+    let own_nodes = target.nodes()?;
+    // Such a cluster may rely on cloud nodes that it has not started yet.
+    let is_in_service = own_nodes.iter().filter_map(|info| info.row.as_ref()).any(|row| row.registered_ms != 0);
+    for info in own_nodes {
         let row = info.row.unwrap_or_default();
         let Some((old, own)) = nodes.slurm.get(&row.name).zip(nodes.muster.get(&row.name)) else { continue };
         let has_joined = row.registered_ms != 0;
@@ -39,7 +49,19 @@ pub(super) fn import(nodes: &Listings, source: &Source, target: &Target, summary
         if reason(old) == SILENT {
             summary.leave_out("the state of nodes that do not answer Slurm", &row.name);
         }
-        settings.extend(state_change(old, &row, info.cloud));
+        let may_be_woken = (info.cloud || row.epoch != 0) && !row.drain;
+        if let Some(reason) = fault(old) {
+            settings.extend(drain(&row, reason));
+        } else if may_be_woken && reason(old) != LEFT_TO_MUSTER && !is_last {
+            if is_in_service {
+                summary.leave_out(POWERED_BY_BOTH, &row.name);
+            } else {
+                settings.extend(drain(&row, LEFT_TO_SLURM));
+            }
+        } else if row.drain && !is_out_of_service(old) {
+            // An operator may have set it.
+            summary.leave_out("drains that only Muster has, kept", &row.name);
+        }
         if !settings.is_empty() {
             updates.entry(settings).or_default().push(row.name);
         }
@@ -60,18 +82,7 @@ pub(super) fn import(nodes: &Listings, source: &Source, target: &Target, summary
 }
 
 /// The words for `scontrol update` of a node that has not joined.
-fn state_change(old: &Shown, row: &NodeRow, is_cloud: bool) -> Vec<String> {
-    let wanted = match fault(old) {
-        Some(reason) => reason,
-        // A node that was broken before its move keeps that reason.
-        None if is_out_of_service(old) && reason(old) == LEFT_TO_MUSTER => return Vec::new(),
-        // Power saving would start it for a job.
-        None if is_cloud || row.epoch != 0 => LEFT_TO_SLURM,
-        None if row.drain && row.reason != LEFT_TO_SLURM && !is_out_of_service(old) => {
-            return vec!["State=UNDRAIN".to_owned()];
-        }
-        None => return Vec::new(),
-    };
+fn drain(row: &NodeRow, wanted: &str) -> Vec<String> {
     if row.drain && row.reason == wanted {
         return Vec::new();
     }
