@@ -80,8 +80,8 @@ impl ConfinementRules {
             cgroups: cgroups.unwrap_or_default(),
             affinity: binds.then(|| affinity(config, node, processors)),
             runtime: config.oci.clone().map(|oci| runtime(oci, &config.tmp_fs)),
-            xauthority_directory: config.scripts.prolog_flags.x11.then(|| xauthority_directory(config, node)),
-            tmp_fs: tmp_fs(config, node),
+            xauthority_directory: config.scripts.prolog_flags.x11.then(|| xauthority_directory(config)),
+            tmp_fs: config.tmp_fs.clone(),
             over_memory_kill: config.over_memory_kill,
             cpu_governors: config.cpu_governors.clone(),
             default_frequency: config.setting("CpuFreqDef").map(ToString::to_string).unwrap_or_default(),
@@ -251,15 +251,11 @@ fn affinity(config: &Config, node: &NodeConf, processors: Vec<Processor>) -> Aff
     }
 }
 
-fn xauthority_directory(config: &Config, node: &NodeConf) -> String {
+fn xauthority_directory(config: &Config) -> String {
     match config.x11_parameters.contains_key("home_xauthority") {
         true => String::new(),
-        false => tmp_fs(config, node),
+        false => config.tmp_fs.clone(),
     }
-}
-
-fn tmp_fs(config: &Config, node: &NodeConf) -> String {
-    config.tmp_fs.replace("%n", &node.name).replace("%h", &node.hostname)
 }
 
 fn pmix(MpiConf { variables, directory, timeout_s }: MpiConf) -> PmixSettings {

@@ -145,6 +145,7 @@ impl Configuration {
     ) -> Self {
         locate_scripts(&mut config.scripts, path);
         let fill = |pattern: &str| PathBuf::from(pattern.replace("%n", &node.name).replace("%h", &node.hostname));
+        config.tmp_fs = fill(&config.tmp_fs).display().to_string();
         let spool = flags.spool.clone().unwrap_or_else(|| fill(&config.slurmd_spool_dir));
         let pid_file = flags.pid_file.clone().unwrap_or_else(|| fill(&config.slurmd_pid_file));
         let log = flags.log.clone().or_else(|| config.slurmd_log_file.as_deref().map(fill));
