@@ -61,7 +61,9 @@ pub(super) fn is_busy(node: &NodeInfo) -> bool {
 }
 
 async fn try_node(reach: &Reach, name: &str, node: &NodeInfo, deadline: Instant) -> Outcome {
-    if is_busy(node) {
+    // Only the jobs of --deep have the mark that forbids it.
+    let may_preempt = reach.has_preemption && node.alloc_cpus > 0;
+    if is_busy(node) || may_preempt {
         return Outcome::Busy;
     }
     let left = deadline.saturating_duration_since(Instant::now());
