@@ -20,5 +20,8 @@ as alice mkdir -m 700 own
 expect_part 'not a private folder' "$(words as alice muster inside-node muster-inside-0)" "bob's folder"
 expect_part 'not a folder of muster inside' "$(words as alice muster inside-node own)" "another folder"
 
+run as alice srun -Q -n2 muster inside --tmp "$PRIVATE" echo once
+expect '1 once' "$RC $OUT" "two tasks of srun"
+
 case_shares
 case_other_user_and_scancel

@@ -46,6 +46,10 @@ impl OuterJob {
         if id.is_empty() {
             return Ok(None);
         }
+        // Each task would start a cluster on the same CPUs and GPUs.
+        if std::env::var("SLURM_PROCID").is_ok_and(|task| task != "0") {
+            return Err("only task 0 starts the private cluster: call muster inside once, without srun".to_owned());
+        }
         let mut job = Self::read(id.parse().map_err(|_| format!("SLURM_JOB_ID={id} is not the id of a job"))?).await?;
         let names = hostlist::fold_sorted(&Vec::from_iter(job.shares.keys()));
         // PrivateData can hide the nodes. They then have no features, and their host names serve as addresses.
