@@ -4,8 +4,9 @@
 
 use muster_dialect::conf::{Config, OverSubscribe, extensions};
 
-const OF_EVERY_SITE: &str = "Programs that are linked with libslurm do not work, SIGHUP activates no file, and sacct has no line \
-    RESIZING. docs/reference/compatibility.md begins with all such differences.";
+const OF_EVERY_SITE: &str = "Programs that are linked with libslurm do not work, SIGHUP activates no file, sacct has no line \
+    RESIZING, and scancel -p also finds jobs that wait in several partitions. \
+    docs/reference/compatibility.md begins with all such differences.";
 
 /// Returns a sentence for each difference.
 pub(super) fn of(config: &Config) -> Vec<String> {
