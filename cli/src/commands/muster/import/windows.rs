@@ -66,7 +66,8 @@ pub(super) fn read<'a>(source: &'a Source, since_s: u64, take: Take<'a>) -> Resu
 
 impl Reader<'_> {
     fn window(&mut self, from_s: u64, to_s: u64) -> Result<(), String> {
-        let running = format!("sacct -aDnPX {} -s R -o JobIDRaw", period(from_s, from_s + 1));
+        // For sacct, a job no longer runs in the second in which it ends.
+        let running = format!("sacct -aDnPX {} -s R -o JobIDRaw", period(from_s - 1, from_s + 1));
         let running = self.source.read_text(JOBS_FILE, &words(&running))?;
         let ids: BTreeSet<u32> = running.lines().filter_map(|id| id.parse().ok()).collect();
         let run = |job: &Record| (job.number::<u32>(Field::JobIDRaw), job.number::<u64>(Field::Submit));
