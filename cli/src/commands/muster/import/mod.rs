@@ -135,6 +135,9 @@ fn note_stage(source: &Source, target: &Target, is_last: bool, summary: &mut Sum
     let stage = Some(MoveStage { oldest_job_id, is_last });
     let own_job_id = target.send(Import { next_job_id, stage, ..Import::default() })?.count;
     summary.add("next job id", format!("{} or higher", own_job_id.max(next_job_id)));
+    if !is_last {
+        summary.add("the move", "stays open until an import with --last".to_owned());
+    }
     if own_job_id <= next_job_id && !is_last && !target.dry_run {
         summary.add_line(
             "The job ids of both systems are not apart",
@@ -168,6 +171,7 @@ fn import_controller(
     let queue = Queue::read(source, summary);
     last.crontabs(&queue, summary);
     if is_last {
+        nodes::name_left_to_slurm(target, summary)?;
         queue.save(source, target.dry_run, summary)?;
     } else {
         queue.name_widest(summary);

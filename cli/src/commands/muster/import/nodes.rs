@@ -81,6 +81,17 @@ pub(super) fn import(
     Ok(())
 }
 
+/// After the last import, nothing else reminds the operator of these drains.
+pub(super) fn name_left_to_slurm(target: &Target, summary: &mut Summary) -> Result<(), String> {
+    let rows = target.nodes()?.into_iter().filter_map(|info| info.row);
+    let names: Vec<String> = rows.filter(|row| row.drain && row.reason == LEFT_TO_SLURM).map(|row| row.name).collect();
+    if !names.is_empty() {
+        let heading = "These nodes are still drained with the reason slurm. When Slurm has left them, run in Muster";
+        summary.add_line(heading, format!("scontrol update NodeName={} State=RESUME", hostlist::fold_sorted(&names)));
+    }
+    Ok(())
+}
+
 /// The words for `scontrol update` of a node that has not joined.
 fn drain(row: &NodeRow, wanted: &str) -> Vec<String> {
     if row.drain && row.reason == wanted {

@@ -60,7 +60,7 @@ pub(super) fn parse(text: &str) -> BTreeMap<String, Shown> {
     let mut all: BTreeMap<String, Shown> = BTreeMap::new();
     let mut current = None;
     for line in text.lines() {
-        let (first, rest) = line.split_once(' ').unwrap_or((line, ""));
+        let (first, rest) = line.split_at(end_of_name(line));
         if let Some((_, name)) = first.split_once("Name=") {
             current = Some(name);
         }
@@ -69,4 +69,10 @@ pub(super) fn parse(text: &str) -> BTreeMap<String, Shown> {
         }
     }
     all
+}
+
+/// The name of a reservation may contain spaces.
+fn end_of_name(line: &str) -> usize {
+    let next = if line.starts_with("ReservationName=") { " StartTime=" } else { " " };
+    line.find(next).unwrap_or(line.len())
 }

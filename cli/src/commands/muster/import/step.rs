@@ -46,6 +46,7 @@ pub(super) fn step(record: &Record, id: &str, job_end_s: u64, summary: &mut Summ
         Some("OUT_OF_MEMORY") => EndCause::OutOfMemory,
         Some("NODE_FAIL") => EndCause::NodeFail,
         Some("TIMEOUT") => EndCause::Timeout,
+        Some("CANCELLED") if wait_status(record.get(Field::ExitCode)) == 0 => EndCause::Cancelled,
         _ => EndCause::Exited,
     };
     let progress = StepProgress {
