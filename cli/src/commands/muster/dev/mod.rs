@@ -13,6 +13,7 @@ mod start;
 
 use std::time::Duration;
 
+use nix::libc;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::timeout;
 
@@ -104,17 +105,27 @@ async fn cancel_jobs(processes: &mut Processes) -> Result<(), String> {
     processes.wait_for(&["squeue", "-M", "all", "-h"], str::is_empty).await
 }
 
+/// Whether this process runs under `nohup`.
+pub(super) fn is_hangup_ignored() -> bool {
+    // SAFETY: zeros are a valid `sigaction`, and without a new action the call only fills it.
+    unsafe {
+        let mut action: libc::sigaction = std::mem::zeroed();
+        libc::sigaction(libc::SIGHUP, std::ptr::null(), &raw mut action);
+        action.sa_sigaction == libc::SIG_IGN
+    }
+}
+
 /// Catches the signals from now on. The future is ready when the first one has arrived.
 pub(super) fn stop_signal() -> Result<impl Future<Output = ()>, String> {
     let catch = |kind| signal(kind).map_err(|error| format!("cannot catch signals: {}", os_error(&error)));
     let mut interrupt = catch(SignalKind::interrupt())?;
     let mut terminate = catch(SignalKind::terminate())?;
-    let mut hangup = catch(SignalKind::hangup())?;
+    let mut hangup = if is_hangup_ignored() { None } else { Some(catch(SignalKind::hangup())?) };
     Ok(async move {
         tokio::select! {
             _ = interrupt.recv() => {}
             _ = terminate.recv() => {}
-            _ = hangup.recv() => {}
+            Some(()) = async { hangup.as_mut()?.recv().await } => {}
         }
     })
 }

@@ -1,12 +1,13 @@
 //! The process that starts the private cluster, runs COMMAND, and decides when both end.
 
-use std::io::ErrorKind;
+use std::io::{ErrorKind, stdin};
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::time::Duration;
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
+use rustix::termios::{OptionalActions, tcgetattr, tcgetpgrp, tcsetattr};
 use tokio::process::Child;
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 use tokio::time::{sleep, timeout};
@@ -23,6 +24,7 @@ use super::outer_job::OuterJob;
 use super::queue::{self, Queue};
 use super::start::start;
 use super::starters::Starters;
+use super::warnings::Warnings;
 use crate::connect::{block_on, os_error};
 
 /// The outer system may run its prolog on a node only when the first step arrives there.
@@ -64,26 +66,37 @@ async fn coordinate(options: &Options<'_>, folder: &Folder) -> Result<u8, String
             None => std::future::pending().await,
         }
     };
+    let terminal = tcgetattr(stdin()).ok().filter(|_| is_in_foreground());
     let served = tokio::select! {
         biased;
         () = stop => Err("a signal ends the private cluster".to_owned()),
         () = time_limit => Err("the private cluster ends, because its job reaches the time limit".to_owned()),
         served = coordinator.serve(lost_nodes) => served,
     };
-    let time_for_jobs = if served.is_ok() { TABLE_TIMEOUT } else { END_TIMEOUT };
+    let is_interrupted = served.is_err();
+    let time_for_jobs = if is_interrupted { END_TIMEOUT } else { TABLE_TIMEOUT };
     let code = served.unwrap_or_else(|why| told(&why));
     // The guards kill whatever has not ended in time.
     _ = timeout(time_for_jobs, coordinator.end_jobs()).await;
     folder.release();
     coordinator.starters.tell_to_end();
     _ = timeout(END_TIMEOUT, coordinator.starters.wait_for_end()).await;
+    // SIGTERM may have ended COMMAND while it had switched off the echo.
+    if let Some(settings) = terminal.filter(|_| is_interrupted && is_in_foreground()) {
+        _ = tcsetattr(stdin(), OptionalActions::Now, &settings);
+    }
     Ok(code)
+}
+
+fn is_in_foreground() -> bool {
+    tcgetpgrp(stdin()).is_ok_and(|group| group.as_raw_nonzero().get() == nix::unistd::getpgrp().as_raw())
 }
 
 impl Coordinator<'_> {
     /// Returns the exit code of COMMAND, when that has ended and no job can still run.
     async fn serve(&mut self, mut lost_nodes: UnboundedReceiver<String>) -> Result<u8, String> {
         let table = self.start_cluster().await?;
+        let mut warnings = Warnings::catch()?;
         let (command, _) = match inner_command(self.options.command, self.folder.path()).spawn() {
             Ok(command) => self.started.insert((command, table)),
             Err(error) => {
@@ -99,6 +112,7 @@ impl Coordinator<'_> {
             tokio::select! {
                 code = wait_for_exit(command), if exit_code.is_none() => exit_code = Some(code),
                 () = sleep(queue.pause()), if exit_code.is_some() => {}
+                signal = warnings.next() => send_signal(command, signal),
                 Some(node) = lost_nodes.recv() => set_down(&node, &mut self.processes).await?,
                 Some(ended) = self.processes.next_exit() => {
                     REPORTER.error(&ended);
@@ -107,7 +121,7 @@ impl Coordinator<'_> {
                 () = self.starters.wait_for_end() => return Err("all nodes have ended".to_owned()),
             }
             if let Some(code) = exit_code
-                && queue.is_finished(&mut self.processes).await?
+                && queue.is_finished(&mut self.processes, self.job.and_then(OuterJob::time_left)).await?
             {
                 return Ok(code);
             }
@@ -127,9 +141,7 @@ impl Coordinator<'_> {
 
     async fn end_jobs(&mut self) {
         let Some((command, table)) = &mut self.started else { return };
-        if let Some(pid) = command.id() {
-            _ = kill(Pid::from_raw(pid.cast_signed()), Signal::SIGTERM);
-        }
+        send_signal(command, Signal::SIGTERM);
         if let Err(why) = queue::close(&mut self.processes, table).await {
             REPORTER.error(&why);
         }
@@ -142,6 +154,12 @@ async fn set_down(node: &str, processes: &mut Processes) -> Result<(), String> {
     REPORTER.error(&format!("the outer job has lost {node}"));
     let name = format!("NodeName={node}");
     processes.run(&["scontrol", "update", &name, "State=DOWN", "Reason=left the outer job"]).await.map(drop)
+}
+
+fn send_signal(command: &Child, signal: Signal) {
+    if let Some(pid) = command.id() {
+        _ = kill(Pid::from_raw(pid.cast_signed()), signal);
+    }
 }
 
 async fn wait_for_exit(command: &mut Child) -> u8 {

@@ -10,9 +10,11 @@ use nix::sys::signal::{SigSet, Signal, kill};
 use nix::sys::wait::{WaitPidFlag, WaitStatus, waitpid};
 use nix::unistd::{ForkResult, Pid, fork};
 
+use super::super::dev::is_hangup_ignored;
 use super::super::dev::processes::{Processes, Programs};
 use super::super::told;
 use super::folder::Folder;
+use super::warnings::{WARNINGS, Warnings};
 
 /// After a killed child, the outer srun gets this time to tell the starters that their input has ended.
 const GRACE: Duration = Duration::from_secs(2);
@@ -23,14 +25,19 @@ pub(super) fn run_guarded(folder: &Folder, work: impl FnOnce() -> u8) -> u8 {
         folder.leave();
         told(&why)
     };
+    Warnings::ignore();
     guard(folder, || guard(folder, work).unwrap_or_else(fail)).unwrap_or_else(fail)
 }
 
 fn guard(folder: &Folder, work: impl FnOnce() -> u8) -> Result<u8, String> {
     let failure = |error: nix::Error| format!("cannot start a guard: {}", error.desc());
     let descendants = Processes::new(Programs::find()?, folder.path())?;
-    let signals =
-        SigSet::from_iter([Signal::SIGCHLD, Signal::SIGHUP, Signal::SIGINT, Signal::SIGQUIT, Signal::SIGTERM]);
+    let mut signals = SigSet::from_iter([Signal::SIGCHLD, Signal::SIGINT, Signal::SIGQUIT, Signal::SIGTERM]);
+    // A blocked signal arrives even if it is ignored.
+    signals.extend(WARNINGS);
+    if !is_hangup_ignored() {
+        signals.add(Signal::SIGHUP);
+    }
     signals.thread_block().map_err(failure)?;
     // SAFETY: this process has one thread, so the child may do anything.
     let ForkResult::Parent { child } = unsafe { fork() }.map_err(failure)? else {
@@ -39,7 +46,10 @@ fn guard(folder: &Folder, work: impl FnOnce() -> u8) -> Result<u8, String> {
         return Ok(work());
     };
     let code = loop {
-        if signals.wait() != Ok(Signal::SIGCHLD) {
+        let signal = signals.wait().unwrap_or(Signal::SIGTERM);
+        if WARNINGS.contains(&signal) {
+            _ = kill(child, signal);
+        } else if signal != Signal::SIGCHLD {
             // The outer system kills a batch step as soon as its shell has ended. Then a starter removes the folder.
             folder.release();
             _ = kill(child, Signal::SIGTERM);

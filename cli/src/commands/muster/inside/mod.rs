@@ -16,5 +16,7 @@ mod queue;
 mod start;
 mod starter;
 mod starters;
+mod table;
+mod warnings;
 
 pub(super) use self::options::SUBCOMMANDS;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use super::super::command_line::{Arguments, Subcommand, valued};
-use super::{coordinator, starter};
+use super::{coordinator, starter, table};
 
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("inside", coordinator::run)
@@ -38,10 +38,14 @@ impl<'a> Options<'a> {
             Some("3") => 3,
             Some(_) => return Err("--controllers is 1 or 3".to_owned()),
         };
+        let sacct = arguments.value("sacct").map(PathBuf::from);
+        if let Some(path) = &sacct {
+            table::check(path)?;
+        }
         Ok(Self {
             command: &arguments.operands,
             controllers,
-            sacct: arguments.value("sacct").map(PathBuf::from),
+            sacct,
             tmp: arguments.value("tmp").unwrap_or("/tmp").into(),
         })
     }

@@ -1,5 +1,6 @@
 //! What the outer system's `scontrol` says about the job in which `muster inside` runs.
 
+use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::process::Stdio;
 use std::time::Duration;
@@ -24,7 +25,7 @@ pub(super) struct OuterJob {
     /// By the names of the nodes.
     pub(super) shares: BTreeMap<String, Share>,
     /// When the cluster has to end.
-    deadline: Option<Instant>,
+    deadline: Cell<Option<Instant>>,
 }
 
 /// What the job has on one node.
@@ -62,18 +63,22 @@ impl OuterJob {
         Ok(Some(job))
     }
 
+    /// The time until the cluster has to end. `None`: the job has no limit.
+    pub(super) fn time_left(&self) -> Option<Duration> {
+        self.deadline.get().map(|deadline| deadline.saturating_duration_since(Instant::now()))
+    }
+
     /// Returns shortly before the time limit. Until then, it sends the name of each node that the job loses.
     pub(super) async fn watch(&self, lost: UnboundedSender<String>) {
-        let mut deadline = self.deadline;
         let mut nodes: Vec<&String> = self.shares.keys().collect();
-        while deadline.is_none_or(|deadline| Instant::now() < deadline) {
-            let limit = |at: Instant| deadline.map_or(at, |deadline| deadline.min(at));
+        while self.time_left() != Some(Duration::ZERO) {
+            let limit = |at: Instant| self.deadline.get().map_or(at, |deadline| deadline.min(at));
             sleep_until(limit(Instant::now() + POLL_INTERVAL)).await;
             // An outer controller that does not answer changes nothing.
             let Ok(Ok(now)) = timeout_at(limit(Instant::now() + POLL_INTERVAL), Self::read(self.id)).await else {
                 continue;
             };
-            deadline = now.deadline;
+            self.deadline.set(now.deadline.get());
             for node in nodes.extract_if(.., |node| !now.shares.contains_key(node.as_str())) {
                 _ = lost.send(node.clone());
             }
@@ -108,7 +113,7 @@ impl OuterJob {
             account: field(record, "Account"),
             licenses: field(record, "LicensesAlloc").or_else(|| field(record, "Licenses")),
             shares,
-            deadline: left_s.map(|left| Instant::now() + Duration::from_secs(left)),
+            deadline: Cell::new(left_s.map(|left| Instant::now() + Duration::from_secs(left))),
         })
     }
 }

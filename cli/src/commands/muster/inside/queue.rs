@@ -3,13 +3,17 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use jiff::Timestamp;
+use jiff::civil::DateTime;
+
 use super::super::REPORTER;
 use super::super::dev::processes::Processes;
-use super::super::links::failure_at;
+use crate::connect::zone;
 
 const LISTING: [&str; 4] = ["squeue", "-h", "-o", "%i %T %r %j"];
+const START_TIMES: [&str; 4] = ["squeue", "-h", "-o", "%i %T %r %S"];
 /// A job with one of these reasons starts without any help.
-const PASSING_REASONS: [&str; 3] = ["None", "BeginTime", "Cleaning"];
+const PASSING_REASONS: [&str; 2] = ["None", "Cleaning"];
 /// Jobs cannot start if they have waited so long in an idle cluster.
 const STUCK_AFTER: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
@@ -36,8 +40,12 @@ impl Queue {
     }
 
     /// Lists the jobs again, and returns whether none of them can still run.
-    pub(super) async fn is_finished(&mut self, processes: &mut Processes) -> Result<bool, String> {
-        let listing = match processes.run(&LISTING).await {
+    pub(super) async fn is_finished(
+        &mut self,
+        processes: &mut Processes,
+        time_left: Option<Duration>,
+    ) -> Result<bool, String> {
+        let listing = match processes.run(&START_TIMES).await {
             Ok(listing) => listing,
             Err(why) => {
                 self.failures += 1;
@@ -45,11 +53,14 @@ impl Queue {
             }
         };
         self.failures = 0;
-        if listing != self.listing {
-            self.listing = listing;
+        if listing.lines().map(without_start).ne(self.listing.lines().map(without_start)) {
             self.changed = Instant::now();
         }
-        Ok(self.listing.is_empty() || (self.changed.elapsed() > STUCK_AFTER && self.listing.lines().all(is_blocked)))
+        self.listing = listing;
+        if self.changed.elapsed() <= STUCK_AFTER {
+            return Ok(self.listing.is_empty());
+        }
+        Ok(self.listing.lines().all(|line| is_blocked(line, time_left)))
     }
 }
 
@@ -69,13 +80,24 @@ pub(super) async fn close(processes: &mut Processes, table: &Path) -> Result<(),
     }
     let has_jobs = text.lines().count() > 2;
     if has_jobs {
-        std::fs::write(table, text).map_err(failure_at(table))?;
+        super::table::write(table, &text);
     }
     processes.wait_for(&LISTING, str::is_empty).await
 }
 
-fn is_blocked(line: &str) -> bool {
+/// An estimated start moves even if nothing happens.
+fn without_start(line: &str) -> &str {
+    line.rsplit_once(' ').map_or(line, |(rest, _)| rest)
+}
+
+fn time_until(local_time: &str) -> Option<Duration> {
+    let at = local_time.parse::<DateTime>().ok()?.to_zoned(zone()).ok()?;
+    Duration::try_from(at.timestamp().duration_since(Timestamp::now())).ok()
+}
+
+fn is_blocked(line: &str, time_left: Option<Duration>) -> bool {
     match line.split(' ').collect::<Vec<_>>()[..] {
+        [_, "PENDING", "BeginTime", start] => time_until(start).zip(time_left).is_some_and(|(wait, left)| wait > left),
         [_, "PENDING", reason, ..] => !PASSING_REASONS.contains(&reason),
         [_, "REQUEUE_HOLD" | "SPECIAL_EXIT" | "SUSPENDED", ..] => true,
         _ => false,

@@ -13,6 +13,7 @@ use super::super::{REPORTER, print, told};
 use super::folder::Folder;
 use super::guard::run_guarded;
 use super::messages::{Report, Setup};
+use super::warnings::{Warnings, warning_line};
 use crate::connect::{block_on, host_name};
 
 /// Help does not list it.
@@ -56,10 +57,14 @@ async fn run_daemons(folder: &Folder) -> Result<(), String> {
     node.variables.extend(gpus);
     drop(reservation);
     node.start_node(&report.node)?;
+    let mut warnings = Warnings::catch()?;
     let mut end_of_input = Box::pin(read_line());
     loop {
         tokio::select! {
             _ = &mut end_of_input => return Ok(()),
+            signal = warnings.next() => {
+                print(&(warning_line(signal) + "\n"));
+            }
             Some(ended) = controller.next_exit() => REPORTER.error(&ended),
             Some(ended) = node.next_exit() => return Err(folder.with_log(&ended, &report.node)),
         }

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 use muster_dialect::hostlist;
+use nix::sys::signal::raise;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{ChildStdin, Command};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
@@ -14,6 +15,7 @@ use super::environment::{outer_command, remove_job_variables};
 use super::messages::{Report, Setup};
 use super::outer_job::OuterJob;
 use super::starter::SUBCOMMAND;
+use super::warnings::{WARNINGS, warning_line};
 
 /// One task on each node gets the job's whole share there, and the step survives the end of any task or node.
 const SRUN_OPTIONS: &str = "--job-name=muster-inside --overlap --whole --mem=0 --ntasks-per-node=1 --cpu-bind=none \
@@ -38,7 +40,10 @@ impl Starters {
             let sender = sender.clone();
             tokio::spawn(async move {
                 while let Ok(Some(line)) = lines.next_segment().await {
-                    if let Some(report) = Report::parse(&String::from_utf8_lossy(&line)).transpose() {
+                    let line = String::from_utf8_lossy(&line);
+                    if let Some(signal) = WARNINGS.into_iter().find(|signal| line.ends_with(&warning_line(*signal))) {
+                        _ = raise(signal);
+                    } else if let Some(report) = Report::parse(&line).transpose() {
                         _ = sender.send(report);
                     }
                 }
