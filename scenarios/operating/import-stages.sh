@@ -10,6 +10,7 @@ cp -r "$HERE/old-site/later" old
 echo 1714521600 >old/until
 : >old/events
 sed -i 's,^SuspendProgram .*,SuspendProgram = /off,' old/config
+sed -Ei '/^5011.batch/s/@0:15@/@@/' old/jobs
 
 # node NAME STATE REASON [LINE]
 node() { printf 'NodeName=%s\n   State=%s\n   Reason=%s [root@1]\n   %s\n\n' "$1" "$2" "$3" "${4:-}"; }
@@ -35,6 +36,7 @@ printf 'PartitionName=main\n   AllowAccounts=physics Default=YES\n' >old/partiti
   reservation cores '-1 hour' 'n[2-3]' SPEC_NODES
   printf '     NodeName=%s CoreIDs=%s\n' n2 0-1 n3 0,2-3
   reservation stop '-1 hour' 'n[1-4]' MAINT,ALL_NODES
+  reservation 'my res' '-1 hour' m2 SPEC_NODES
 } >old/reservations
 printf '%s\n' '1 node n1 down 20 root PERM /bin/echo a b' '2 node * up 0 bob /bin/true' '3 node * up 0 root /bin/false' >old/triggers
 printf '%s\n' 5017,PENDING,3,alice 5016,PENDING,1,bob >old/owners
@@ -49,19 +51,27 @@ expect '' "$(drains; strigger --get; scrontab -u bob -l 2>/dev/null; find . -nam
 must muster import slurm --from old
 for part in 'NodeName=n1 Weight=7 # without Gres' 'PartitionName=main AllowAccounts=physics' 'n1 Reason=gone' 'SuspendExcNodes=m3,n1' \
   'part of the move: stop' '3, for job 5017' 'crontabs, until --last: bob' 'NOT be read: licenses' \
-  'NodeName=d1 CPUs=2' 'd1 Reason=disk' 'the reason slurm: k1'; do
+  'NodeName=d1 CPUs=2' 'd1 Reason=disk' 'the reason slurm: k1' 'stays open until' 'get 0:9: 5011.batch' 'my res: Error'; do
   expect_part "$part" "$OUT" "the summary"
 done
 expect 'm1 bad DIMM a=b / m2 fan' "$(drains)" "drains"
+expect CANCELLED "$(sacct -DnP -j 5011.batch -o state | head -1)" "a step without an exit code"
 expect_part 'Comment=rack 4' "$(scontrol show node m1)"
-expect 'cores / daily' "$(scontrol -o show reservation | sed 's/^[^=]*=//; s/ .*//' | sort | one_line)" "reservations, after $OUT"
+expect 'cores / daily' "$(scontrol -o show reservation | sed 's/^[^=]*=//; s/ StartTime.*//' | sort | one_line)" "reservations, after $OUT"
 expect_part CoreCnt=5 "$(scontrol show reservation cores)"
 expect_part 'job 5017 belongs to Slurm' "$(words sbatch -d afterany:5017 --wrap true)"
 expect_part 'm[1-3]: left to Slurm' "$(muster doctor --no-jobs)"
 
+# Muster takes no space in a name, and the last import would fail over that.
+sed -i 's/my res/my_res/' old/reservations
+
 # m1 moves while it is broken, and only Muster has a drain of m2. The last import can be repeated.
 { node m1 IDLE+DRAIN muster && node m2 IDLE '' && node k1 IDLE+CLOUD ''; } >old/nodes
+must scontrol update NodeName=k1 State=DRAIN Reason=slurm
 must muster import slurm --from old --last
+expect_part 'scontrol update NodeName=k1 State=RESUME' "$OUT" "a node that was left to Slurm"
+[[ $OUT != *'stays open'* ]] || wrong "the last import calls the move open"
+must scontrol update NodeName=k1 State=RESUME
 as alice cmp old/script-5017 slurm-jobs-*/alice/5017.sh || wrong "the script was not saved for its owner"
 must muster import slurm --from old --last
 expect_match '.*--clear --id=1.*scrontab -u bob -r.*scancel --state=PENDING 5017.*' "$OUT" "the commands for Slurm"

@@ -3,6 +3,7 @@
 use muster_dialect::hostlist;
 use muster_dialect::step::StepId;
 use muster_proto::durable::{EndCause, Measure, StepProgress, StepRecord, StepSpec, StepState, Usage, measure::Kind};
+use nix::sys::signal::Signal;
 
 use super::fields::{cut, items, microseconds, wait_status};
 use super::records::{Field, Record};
@@ -46,7 +47,6 @@ pub(super) fn step(record: &Record, id: &str, job_end_s: u64, summary: &mut Summ
         Some("OUT_OF_MEMORY") => EndCause::OutOfMemory,
         Some("NODE_FAIL") => EndCause::NodeFail,
         Some("TIMEOUT") => EndCause::Timeout,
-        Some("CANCELLED") if wait_status(record.get(Field::ExitCode)) == 0 => EndCause::Cancelled,
         _ => EndCause::Exited,
     };
     let progress = StepProgress {
@@ -54,7 +54,7 @@ pub(super) fn step(record: &Record, id: &str, job_end_s: u64, summary: &mut Summ
         start_ms: time_s(record, Field::Start) * 1_000,
         end_ms: Some(time_s(record, Field::End)).filter(|end_s| *end_s != 0).unwrap_or(job_end_s) * 1_000,
         cause: cause.into(),
-        wait_status: wait_status(record.get(Field::ExitCode)),
+        wait_status: status(record, summary),
         usage,
         suspended_at_end_ms: Some(microseconds(record.get(Field::Suspended)) / 1_000),
         imported: Some(Box::new(resources)),
@@ -63,6 +63,16 @@ pub(super) fn step(record: &Record, id: &str, job_end_s: u64, summary: &mut Summ
     let (name, distribution) = (cut(record.get(Field::JobName)), cut(record.get(Field::Layout)));
     let spec = StepSpec { step_id, name, ntasks, distribution, ..StepSpec::default() };
     Some(StepRecord { spec: Some(spec), progress: Some(progress), ..StepRecord::default() })
+}
+
+/// Muster shows a step as CANCELLED only if a signal has ended it.
+fn status(record: &Record, summary: &mut Summary) -> u32 {
+    let code = record.get(Field::ExitCode);
+    if code.is_empty() && record.get(Field::State).starts_with("CANCELLED") {
+        summary.leave_out("the empty exit code of cancelled steps, which get 0:9", record.get(Field::JobID));
+        return Signal::SIGKILL as u32;
+    }
+    wait_status(code)
 }
 
 /// `None`: Slurm did not measure it.
