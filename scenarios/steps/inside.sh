@@ -14,6 +14,9 @@ expect "2 GPU-c Cpus_allowed_list: $cpu" "$OUT$ERR" "a task outside a job"
 expect_part COMPLETED "$(cat table)" "the table of --sacct"
 expect '' "$(leftovers)" "what is left"
 
+run muster inside --sacct no/table echo ran
+expect '1 ' "$RC $OUT" "a table that cannot be written"
+
 # A starter takes neither a folder of another user, nor one with another purpose.
 as bob mkdir -m 777 muster-inside-0
 as alice mkdir -m 700 own
