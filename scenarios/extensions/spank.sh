@@ -31,12 +31,12 @@ expect red "$(<async.out)" "a step in the background"
 run srun --colour=none true
 expect "255 srun: error: Invalid --colour argument: none" "$RC $ERR"
 
-printf '#SCRON %s\n0 0 29 2 * printenv OF_STEP\n' "--colour=green -J cron -o $WORK/cron.out" >crontab
-must scrontab crontab
+printf '#SCRON %s\n0 0 29 2 * printenv OF_STEP\n' "--colour=green -J cron -o $WORK/cron.out" >entries
+must scrontab entries
 must scontrol update JobName=cron StartTime=now
 await 20 green cat cron.out
 must scrontab -r
-run scrontab <(sed s/green/none/ crontab)
+run scrontab <(sed s/green/none/ entries)
 expect_match "1 scrontab: error: Invalid --colour argument: none.*" "$RC $ERR" "a crontab with a wrong value"
 
 echo 'function slurm_cli_setup_defaults() end function slurm_cli_post_submit() end

@@ -58,6 +58,7 @@ expect "1 " "$RC $(sinfo -hR)" "a job that is too small for the prolog drains no
 await_no_cgroups
 
 # SlurmdOffSpec.
+# shellcheck disable=SC2016 # the task expands it
 cpus_of_supervisor() { srun -Q sh -c 'taskset -c "$(taskset -cp $PPID | sed "s/.* //")" nproc'; }
 sed -i 's/^NodeName=n1/& CoreSpecCount=1/' "$DIR"/etc/*.conf
 echo TaskPluginParam=SlurmdOffSpec >>"$SLURM_CONF"

@@ -5,6 +5,7 @@ need_controllers memory
 start_site confined TaskPluginParam=OOMKillStep 'NodeName=n2 NodeAddr=127.0.0.1 Port=7002 RealMemory=1000' 'PartitionName=two Nodes=ALL'
 confine ConstrainRAMSpace=yes ConstrainSwapSpace=yes
 
+# shellcheck disable=SC2016 # the task expands it
 run timeout 60 srun -p two -N2 --mem=50 sh -c '[ $SLURM_PROCID = 0 ] && exec sleep 1000; exec dd if=/dev/zero of=/dev/null bs=200M count=1'
 expect_match "1 .*Out Of Memory.*" "$RC $ERR" "the task on the other node is ended"
 states() { sacct -nP -j 1 -o state | xargs; }
