@@ -188,7 +188,7 @@ features! {
     SubstitutesInBlocks = 12, "A reservation replaces a node by one of its own blocks first.";
     MoveInStages = 12, "Until the last import, Slurm keeps a range of job ids, and the nodes that have not joined.";
     IdleTimeOfHolders = 12, "Idle time of a reservation is charged to the members of its groups, and no longer to `root` if it has no holders.";
-    TestJobs = 12, "The jobs of `muster doctor --deep` preempt nobody, share no core, and do not count for `muster_suspect_nodes`.";
+    TestJobs = 12, "The jobs of `muster doctor --deep` preempt no other job, share no core, and do not count for `muster_suspect_nodes`.";
 }
 
 impl Feature {

@@ -1,6 +1,6 @@
 //! Tells the leader that this command lives, if the site has an `InactiveLimit`.
 //!
-//! This has its own thread and connection, because the main thread blocks while nobody reads the output of `srun`.
+//! Keepalives have their own thread and connection, because the main thread of `srun` blocks on a full output pipe.
 
 use std::time::Duration;
 

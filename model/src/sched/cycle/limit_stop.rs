@@ -1,6 +1,7 @@
 //! `assoc_limit_stop`: later jobs do not take the nodes of a job that waits for a limit.
 //!
-//! Nobody knows when the limit will allow the job, so its start is planned for the next end of a running job. This start does
+//! The scheduler cannot predict when the limit will allow the job.
+//! So it plans the start for the next end of a running job. This start does
 //! not count for `bf_job_part_count_reserve`: a job that stays at its limit must not cost the next one its planned start.
 
 use super::Cycle;
