@@ -37,7 +37,7 @@ has_no_key n4
 IFS=.@ read -r _ secret fingerprint _ <<<"$FOR_NODES"
 refused "so the token was not sent" on n4 muster join "${FOR_NODES/$fingerprint/$(printf %064d 0)}"
 refused "uses TLS" on n4 muster join "${FOR_NODES/$fingerprint/plain}"
-expect "" "$(grep -rl "$secret" "$DIR"/{log,state,hosts})" "files with the secret"
+expect "" "$(grep -rlF -e "$secret" "$DIR"/{log,state,hosts})" "files with the secret"
 cp "$DIR"/hosts/c1/slurm/* "$DIR/hosts/c2@thief/slurm"
 rm -r "$DIR/hosts/c2@thief/home"
 refused "runs, and refuses this host" on c2@thief muster init

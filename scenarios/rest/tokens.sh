@@ -51,7 +51,7 @@ run env SLURM_JWT="$ALICE" scontrol token
 expect "1 " "$RC $OUT" "a token for a token"
 run env SLURM_JWT="$ALICE" srun true
 expect "1 srun: fatal: auth/jwt is not supported for use with srun." "$RC $ERR"
-expect 0 "$({ cat "$DIR"/log/*.out && muster audit; } | grep -cF "${ALICE##*.}")" "lines with the token"
+expect 0 "$({ cat "$DIR"/log/*.out && muster audit; } | grep -cF -e "${ALICE##*.}")" "lines with the token"
 
 sed -i s/muster_audience=hpc/muster_audience=portal/ "$SLURM_CONF"
 must scontrol reconfigure
