@@ -7,13 +7,15 @@ use std::time::Duration;
 
 use muster_dialect::{hostlist, time};
 use tokio::sync::mpsc::UnboundedSender;
-use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::super::links::failure_at;
 use super::environment::outer_command;
 
 /// The time between two questions for the job's nodes and time limit.
 const POLL_INTERVAL: Duration = Duration::from_secs(30);
+/// Longer than the failover of a Slurm with default settings, for which its `scontrol` waits.
+const ANSWER_WITHIN: Duration = Duration::from_secs(300);
 /// The cluster ends so many seconds before the time limit, or a quarter of a short limit before it.
 const MARGIN_S: u64 = 30;
 
@@ -136,7 +138,10 @@ impl Share {
 }
 
 async fn scontrol(words: &[&str]) -> Result<String, String> {
-    let output = outer_command("scontrol").args(words).stdin(Stdio::null()).kill_on_drop(true).output().await;
+    let output = outer_command("scontrol").args(words).stdin(Stdio::null()).kill_on_drop(true).output();
+    let Ok(output) = timeout(ANSWER_WITHIN, output).await else {
+        return Err(format!("scontrol {} has not answered in {} seconds", words.join(" "), ANSWER_WITHIN.as_secs()));
+    };
     let output = output.map_err(failure_at("scontrol".as_ref()))?;
     if !output.status.success() {
         return Err(format!(
