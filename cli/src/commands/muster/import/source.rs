@@ -97,10 +97,14 @@ impl Source {
         self.read_text(&query.file(), &query.words(&self.cluster))
     }
 
-    /// The text of one of [`Query::OPTIONAL`]. It is empty if it cannot be read.
+    /// The text of one of [`Query::OPTIONAL`]. It is empty if it cannot be read. Only an export may lack one.
     pub(super) fn optional_text(&self, query: Query, summary: &mut Summary) -> String {
-        self.text(query).unwrap_or_else(|_| {
-            summary.leave_out("lists of Slurm that could NOT be read", query.file());
+        self.text(query).unwrap_or_else(|why| {
+            if self.is_folder() {
+                summary.leave_out("lists of Slurm that could NOT be read", query.file());
+            } else {
+                summary.refuse(&format!("the list of {}", query.file()), &why);
+            }
             String::new()
         })
     }
