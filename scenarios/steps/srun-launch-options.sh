@@ -16,8 +16,9 @@ expect "srun: fatal: Can not execute nosuch" "$(SLURM_TEST_EXEC=1 srun nosuch 2>
 expect "" "$(sbatch -Q --test-only --wrap true 2>&1 && srun -Q --test-only true 2>&1)" "a quiet --test-only"
 run srun -I --hold true
 expect "1 srun: error: Unable to allocate resources: Job dependency problem" "$RC $ERR"
-run srun -Q --prolog=/bin/false --epilog=/bin/echo echo task
+run srun -Q -J early --prolog=/bin/false --epilog=/bin/echo echo task
 expect "1 echo task srun: error: srun prolog failed rc = 1. Aborting step." "$RC $OUT $ERR"
+expect_part "ExitCode=1:0" "$(scontrol show job "$(squeue -h -t all -n early -o %i)" | grep -w ExitCode)" "after a failed prolog"
 expect "srun: error: Only allocated 2 nodes asked for 3" "$(salloc -Q -N2 srun -N3 true 2>&1)"
 expect_part "warning: can't run 1 processes on 2 nodes" "$(srun -Q -N2 -n1 true 2>&1)" "also with --quiet"
 expect "bob alice" "$(srun -Q --uid=bob --gid=alice sh -c 'id -un; id -gn' | xargs)"

@@ -136,6 +136,8 @@ async fn run_of(
                 Ok(()) => {
                     Console::new(site, reach, step, client, made.clone(), reporter).run(signals, !of.is_ours()).await
                 }
+                // The caller ends the job, and so the step. A step that is killed first would give the job its signal.
+                Err(code) if of.is_ours() => (code, FAILED),
                 Err(code) => {
                     for (_, made) in &parts {
                         ask_for_end(&reach.client, made, EndSignal::AtOnce).await;
