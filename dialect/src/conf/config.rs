@@ -12,7 +12,7 @@ use super::globals;
 use super::gres::GresConf;
 use super::nodes::NodeConf;
 use super::oci::OciConf;
-use super::partitions::PartitionConf;
+use super::partitions::{OverSubscribe, PartitionConf};
 use super::power::PowerConf;
 use super::snapshot_schedule::SnapshotSchedule;
 use super::topology::TopologyConf;
@@ -193,6 +193,12 @@ impl Config {
     pub fn inactive_limit(&self) -> Option<std::time::Duration> {
         let is_set = (1..u32::from(u16::MAX)).contains(&self.inactive_limit_s);
         is_set.then(|| std::time::Duration::from_secs(self.inactive_limit_s.into()))
+    }
+
+    /// Whether more than one partition lets its jobs share cores.
+    pub fn has_several_sharing_partitions(&self) -> bool {
+        let rules = self.partitions.iter().map(|partition| &partition.over_subscribe);
+        rules.filter(|rule| matches!(rule, OverSubscribe::Yes(2..) | OverSubscribe::Force(2..))).count() > 1
     }
 
     /// The node of this name.

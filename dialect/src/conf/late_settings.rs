@@ -9,7 +9,7 @@ use super::parameters::{
     REQUEUE_ON_RESUME_FAILURE, SPEC_CORES_FIRST, SUSPECT_NODES, SWITCH_AS_NODE_RANK, TOPO_OPTIONAL,
     USER_RESERVATION_DELETE,
 };
-use super::{Config, OciConf, OverSubscribe, Value};
+use super::{Config, OciConf, Value};
 
 /// One row.
 pub struct LateSetting {
@@ -88,13 +88,7 @@ const ALL: &[LateSetting] = &[
     key("RestrictedCoresPerGPU", 12, |config| config.nodes.iter().any(|it| it.restricted_cores_per_gpu != 0)),
     key("TopoOptional", 12, |config| config.has_word(&TOPO_OPTIONAL)),
     key("Dragonfly", 12, |config| config.has_word(&DRAGONFLY)),
-    key("OverSubscribe of several partitions", 12, |config| {
-        let sharing = config
-            .partitions
-            .iter()
-            .filter(|it| matches!(it.over_subscribe, OverSubscribe::Yes(2..) | OverSubscribe::Force(2..)));
-        sharing.count() > 1
-    }),
+    key("OverSubscribe of several partitions", 12, Config::has_several_sharing_partitions),
     key("ENFORCE_BINDING_GRES", 12, Config::enforces_gres_binding),
     key("disable_slurm_hydra_bootstrap", 12, |config| config.has_word(&DISABLE_HYDRA)).at_once(),
     file(&extensions::MPI, 12).at_once(),

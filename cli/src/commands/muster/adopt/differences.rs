@@ -2,7 +2,7 @@
 //!
 //! The files do not show whether a user relies on them, so they do not stop `muster adopt`.
 
-use muster_dialect::conf::{Config, OverSubscribe, extensions};
+use muster_dialect::conf::{Config, extensions};
 
 const OF_EVERY_SITE: &str = "Programs that are linked with libslurm do not work, SIGHUP activates no file, sacct has no line \
     RESIZING, and scancel -p also finds jobs that wait in several partitions. \
@@ -22,17 +22,12 @@ pub(super) fn of(config: &Config) -> Vec<String> {
         (config.accounting_enforce.limits, "--time-min shortens a job to what the limits of its QOS allow."),
         (may_have_blocks, "With --spread-segments, a segment above the base size gets a larger block of its own."),
         (
-            takes_cores_away && sharing_partitions(config) > 1,
+            takes_cores_away && config.has_several_sharing_partitions(),
             "Jobs of different partitions do not run on the same cores.",
         ),
         (true, OF_EVERY_SITE),
     ];
     rows.into_iter().filter(|(applies, _)| *applies).map(|(_, sentence)| sentence.to_owned()).collect()
-}
-
-fn sharing_partitions(config: &Config) -> usize {
-    let rules = config.partitions.iter().map(|partition| &partition.over_subscribe);
-    rules.filter(|rule| matches!(rule, OverSubscribe::Yes(2..) | OverSubscribe::Force(2..))).count()
 }
 
 #[cfg(test)]
