@@ -14,8 +14,11 @@ use super::state::StepState;
 /// How long the last output of the tasks may delay the shutdown.
 const DELIVERY_MAX: Duration = Duration::from_secs(2);
 
-/// From now on SIGTERM does not end this process.
+/// From now on SIGTERM does not end this process. Nor do SIGUSR1 and SIGUSR2, which announce the end of an outer job.
 pub(super) fn watch(state: Rc<StepState>) -> io::Result<()> {
+    // The handler of a signal stays when its listener is dropped.
+    drop(signal(SignalKind::user_defined1())?);
+    drop(signal(SignalKind::user_defined2())?);
     let mut terminated = signal(SignalKind::terminate())?;
     tokio::task::spawn_local(async move {
         while terminated.recv().await.is_some() {
