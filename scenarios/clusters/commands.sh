@@ -30,6 +30,23 @@ expect_match "beta    main\* .*"$'\n'"pol     high .*" "$(sinfo -M all -h)"
 expect "CLUSTER: beta both far CLUSTER: pol both" "$(words sshare -M all -nP -A both,far -o account | sed 's/\(both\|far\) \1/\1/g')"
 expect "sprio: fatal: Only one cluster can be used at a time with sprio" "$(sprio -M all 2>&1)"
 
+# Muster's own views of jobs. Both clusters have a job 1, and only beta has a job 2.
+expect "beta COMPLETED pol PENDING" "$(muster why -M all 1 --json | words jq -r '.cluster, .state')" "a document for each"
+expect "CLUSTER: beta Job 1 is COMPLETED." "$(SLURM_CLUSTERS=beta words muster why 1)" "the variable"
+expect_part '"scontrol -M pol release 1"' "$(SLURM_CLUSTERS=beta muster why -Mpol 1)" "the option wins"
+expect_part '"scontrol release 1"' "$(muster why 1)" "no cluster is named"
+must muster why 2 --clusters=all
+read -ra release < <(grep -o 'scontrol [^"]*' <<<"$OUT")
+must scontrol -M beta update job 2 StartTime=now+1hour
+must as alice "${release[@]}"
+await 15 BeginTime squeue -M beta -h -j 2 -o %r
+expect "beta pol" "$(seff -M all 1 | words sed -n 's/^Cluster: //p')" "seff in both"
+must env SLURM_CLUSTERS=all seff 2
+expect_match "Job ID: 2.Cluster: beta.*" "$OUT" "seff where the job is"
+run seff -M all 99
+expect 2 "$RC" "no cluster has the job"
+expect "beta 1 pol 0" "$(muster waste -M all --until now+1hours --json | words jq -r '.cluster, (.users | length)')" "waste"
+
 # Changes act in the named cluster, and in no other.
 must scontrol -M beta update job 2 comment=there
 expect "there (null)" "$(words squeue -M all -h -n held -o %k)"

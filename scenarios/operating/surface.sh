@@ -105,6 +105,7 @@ cluster remove other
 filter test missing -- --uid alice
 filter test missing --last 1
 why 1 --json
+why 1 --clusters plain
 power set site --nodes n1 --budget 9k --idle-watts 1 --cpu-watts 1 --gpu-watts 1 --max-inlet 35 --cooling 1
 power set peak --partition debug --budget 9k --start now --end tomorrow
 power set both --rack r1 --feature fast
@@ -194,6 +195,7 @@ config edit plain.conf --why test
 audit --json --user root --since now-1hours --until now+1hours --limit 9
 audit --json --job 1
 waste --json --since now-1hours --until now+1hours --account none
+waste --clusters plain
 LINES
 # The command of --power is one word.
 must muster simulate trace --json --power 'set site --cpu-watts 100'

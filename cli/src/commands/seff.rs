@@ -7,8 +7,9 @@ use muster_dialect::time::long;
 use muster_fields::own::{Efficiency, JobRecords};
 use muster_fields::records::Job;
 use muster_fields::request::target;
+use muster_proto::durable::JobTarget;
 
-use crate::connect::{block_on, open, to_stderr, to_stdout};
+use crate::connect::{BlockTitles, Clusters, Reach, Reporter, block_on, to_stderr, to_stdout, wanted_clusters};
 use crate::request::command_line;
 
 /// The exit code for a job that does not exist.
@@ -28,8 +29,16 @@ pub(crate) fn run(words: &[String]) -> u8 {
         reporter.error("give one job id, such as 12, 12_3 or 12+1");
         return 1;
     };
-    let Ok((_, reach)) = open(reporter) else { return 1 };
-    match block_on(reach.client.job_records(&target(&id), &reach.cluster)) {
+    let Ok(mut clusters) = Clusters::open(wanted_clusters(&parsed, "clusters").as_deref(), reporter) else { return 1 };
+    let job = target(&id);
+    clusters.narrow_to_job(&job);
+    let titles = if clusters.answering.len() > 1 { BlockTitles::Names } else { BlockTitles::None };
+    let code = block_on(clusters.each(titles, async |reach| show(reach, &job, reporter).await));
+    clusters.exit_code(code)
+}
+
+async fn show(reach: &Reach, job: &JobTarget, reporter: Reporter) -> u8 {
+    match reach.client.job_records(job, &reach.cluster).await {
         Ok(Some(records)) => u8::from(!to_stdout(&report(&records))),
         Ok(None) => {
             to_stderr("Job not found.\n");

@@ -4,6 +4,7 @@ use futures::future::join_all;
 use muster_channel::CallError;
 use muster_dialect::options::Parsed;
 use muster_dialect::{date, errno};
+use muster_proto::durable::JobTarget;
 use muster_proto::wire::{ListPartitions, request};
 
 use super::{Reach, Refusal, Reporter, Site, block_on, now_ms, to_stdout, zone};
@@ -30,7 +31,12 @@ pub(crate) enum BlockTitles {
 
 /// The value of the option, else that of `SLURM_CLUSTERS`.
 pub(crate) fn wanted_clusters(parsed: &Parsed, option: &str) -> Option<String> {
-    parsed.last(option).flatten().map(str::to_owned).or_else(|| variable("SLURM_CLUSTERS"))
+    named_or_inherited(parsed.last(option).flatten())
+}
+
+/// Falls back on `SLURM_CLUSTERS` if the command line has no names.
+pub(crate) fn named_or_inherited(names: Option<&str>) -> Option<String> {
+    names.map(str::to_owned).or_else(|| variable("SLURM_CLUSTERS"))
 }
 
 /// The name in [`WORKING_CLUSTER`]. A job that has only inherited the variable is in another cluster, and ignores it.
@@ -125,6 +131,17 @@ impl Clusters {
     /// Whether the command is for more than one cluster, be they silent or not.
     pub(crate) fn are_several(&self) -> bool {
         self.answering.len() + self.silent.len() > 1
+    }
+
+    /// Leaves out the clusters that do not have this job. If none has it, all stay, so that each reports the error.
+    pub(crate) fn narrow_to_job(&mut self, job: &JobTarget) {
+        if self.answering.len() == 1 {
+            return;
+        }
+        let (lacking, others): (Vec<_>, Vec<_>) = std::mem::take(&mut self.answering)
+            .into_iter()
+            .partition(|(_, reach)| matches!(block_on(reach.client.job_records(job, &reach.cluster)), Ok(None)));
+        self.answering = if others.is_empty() { lacking } else { others };
     }
 
     /// Runs `work` for one cluster after the other. Returns the highest exit code.

@@ -23,7 +23,9 @@ pub(crate) use blob::{is_large, send_ahead};
 pub(crate) use client::{Client, block_on};
 pub(crate) use clock::{local, now_ms, repeat, time_format, zone};
 pub(crate) use cluster_list::{list_in, list_path};
-pub(crate) use clusters::{BlockTitles, Clusters, WORKING_CLUSTER, try_cluster, wanted_clusters, working_cluster};
+pub(crate) use clusters::{
+    BlockTitles, Clusters, WORKING_CLUSTER, named_or_inherited, try_cluster, wanted_clusters, working_cluster,
+};
 pub(crate) use ping::ping_controllers;
 pub(crate) use process::{
     Export, ExportError, Here, Propagate, Variables, captured, group_id, own_group_name, own_name, proper_name,

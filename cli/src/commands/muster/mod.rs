@@ -9,6 +9,7 @@ mod certificates;
 mod clock;
 mod cluster;
 mod cluster_definitions;
+mod clusters;
 mod command_line;
 mod config;
 mod dev;

@@ -6,10 +6,11 @@ use muster_proto::wire::ListHistory;
 use serde_json::json;
 
 use super::audit::time_ms;
+use super::clusters::{self, CLUSTERS};
 use super::command_line::{Arguments, JSON, Subcommand, valued};
 use super::table::aligned;
-use super::{REPORTER, print, told, with_site};
-use crate::connect::{block_on, local, now_ms};
+use super::{REPORTER, print, told};
+use crate::connect::{Reach, Refusal, local, now_ms};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("waste", run)
     .about("", "compare what users and accounts were given with what they used, idle GPUs first")
@@ -17,6 +18,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("waste", run)
         valued("since", "TIME", "the start of the period, such as 2026-12-01 or now-30days (default: now-7days)"),
         valued("until", "TIME", "the end of the period"),
         valued("account", "NAMES", "count only the jobs of these accounts"),
+        CLUSTERS,
         JSON,
     ])
     .details("A run counts in the period in which it has ended. \"-\" means that nothing was measured.")];
@@ -26,15 +28,19 @@ fn run(arguments: &Arguments<'_>) -> u8 {
         Ok(period) => period,
         Err(why) => return told(&why),
     };
-    let accounts = arguments.values("account").flat_map(|list| list.split(',')).map(str::to_lowercase).collect();
-    let question = ListHistory { accounts, ..Waste::question(since_ms, until_ms) };
-    with_site(|_, reach| match block_on(reach.client.history(question)) {
-        Ok(list) => {
-            let waste = Waste::of(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter(), since_ms, until_ms);
-            print(&if arguments.json() { format!("{:#}\n", json!(waste)) } else { as_text(&waste) })
-        }
+    let accounts: Vec<String> =
+        arguments.values("account").flat_map(|list| list.split(',')).map(str::to_lowercase).collect();
+    clusters::for_each(arguments, None, async |reach| match ask(reach, &accounts, since_ms, until_ms).await {
+        Ok(waste) if arguments.json() => print(&clusters::document(json!(waste), reach)),
+        Ok(waste) => print(&as_text(&waste)),
         Err(refusal) => refusal.report(REPORTER, &refusal.text),
     })
+}
+
+async fn ask(reach: &Reach, accounts: &[String], since_ms: u64, until_ms: u64) -> Result<Waste, Refusal> {
+    let question = ListHistory { accounts: accounts.to_vec(), ..Waste::question(since_ms, until_ms) };
+    let list = reach.client.history(question).await?;
+    Ok(Waste::of(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter(), since_ms, until_ms))
 }
 
 fn period(arguments: &Arguments<'_>) -> Result<(u64, u64), String> {

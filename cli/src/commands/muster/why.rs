@@ -9,21 +9,33 @@ use muster_proto::durable::JobTarget;
 use muster_proto::wire::{JobWhy, WhyJob, reply, request};
 use serde_json::json;
 
-use super::command_line::{JSON, Subcommand};
-use super::{REPORTER, print, told, with_site};
-use crate::connect::{Reach, Refusal, block_on, local, unexpected, user_name};
+use super::clusters::{self, CLUSTERS};
+use super::command_line::{Arguments, JSON, Subcommand};
+use super::{REPORTER, print, told};
+use crate::connect::{Reach, Refusal, local, unexpected, user_name};
 
-pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("why", |it| run(it.operand(), it.json()))
+pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("why", run)
     .about("JOBID", "explain why a job waits or has failed, and what would let it start now")
-    .options(&[JSON])];
+    .options(&[CLUSTERS, JSON])];
 
-fn run(word: &str, json: bool) -> u8 {
+fn run(arguments: &Arguments<'_>) -> u8 {
+    let word = arguments.operand();
     let Ok(id) = JobSpec::parse(word) else { return told(&format!("Invalid job id specified: {word}")) };
-    with_site(|_, reach| match block_on(ask(reach, &target(&id))) {
-        Ok(why) if json => print(&format!("{:#}\n", json!(Why::from(why)))),
-        Ok(why) => print(&as_text(&why)),
-        Err(refusal) => refusal.report(REPORTER, &format!("{word}: {}", refusal.text)),
-    })
+    let job = target(&id);
+    clusters::for_each(arguments, Some(&job), async |reach| show(reach, &job, arguments).await)
+}
+
+async fn show(reach: &Reach, job: &JobTarget, arguments: &Arguments<'_>) -> u8 {
+    let mut why = match ask(reach, job).await {
+        Ok(why) => why,
+        Err(refusal) => return refusal.report(REPORTER, &format!("{}: {}", arguments.operand(), refusal.text)),
+    };
+    if clusters::wanted(arguments).is_some() {
+        for sentence in why.causes.iter_mut().chain(&mut why.remedies) {
+            *sentence = clusters::with_cluster_in_commands(sentence, &reach.cluster);
+        }
+    }
+    print(&if arguments.json() { clusters::document(json!(Why::from(why)), reach) } else { as_text(&why) })
 }
 
 /// The queue knows why a job waits, and its records say how it has ended.

@@ -134,7 +134,7 @@ fn split<'a>(group: &[&'static Subcommand], words: &[&'a str]) -> Result<Split<'
         } else if word == "-" || !word.starts_with('-') {
             plain.push(word);
         } else {
-            let (name, joined) = word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value)));
+            let (name, joined) = name_and_value(group, word);
             let opt = find(group, name).ok_or_else(|| format!("no such option: {name}"))?;
             let value = match (opt.takes, joined) {
                 (Takes::No, Some(_)) => return Err(format!("{name} takes no value")),
@@ -147,9 +147,20 @@ fn split<'a>(group: &[&'static Subcommand], words: &[&'a str]) -> Result<Split<'
     Ok((plain, options))
 }
 
+/// Splits `--clusters=a` and `-Ma`.
+fn name_and_value<'a>(group: &[&'static Subcommand], word: &'a str) -> (&'a str, Option<&'a str>) {
+    match word.split_at_checked(2) {
+        Some((letter, value)) if !value.is_empty() && find(group, letter).is_some() => (letter, Some(value)),
+        _ => word.split_once('=').map_or((word, None), |(name, value)| (name, Some(value))),
+    }
+}
+
 fn find(group: &[&'static Subcommand], name: &str) -> Option<&'static Opt> {
-    let long = name.strip_prefix("--")?;
-    group.iter().flat_map(|it| it.options).chain([&JSON]).find(|opt| opt.long == long)
+    let mut options = group.iter().flat_map(|it| it.options).chain([&JSON]);
+    match name.strip_prefix("--") {
+        Some(long) => options.find(|opt| opt.long == long),
+        None => options.find(|opt| opt.short.is_some_and(|letter| name == format!("-{letter}"))),
+    }
 }
 
 fn usage(subcommands: &[&Subcommand]) -> String {
