@@ -1,7 +1,7 @@
 //! Questions for records, each with the answer of its kind.
 
 use muster_channel::CallError;
-use muster_fields::own::JobRecords;
+use muster_fields::own::{AccountTree, JobRecords};
 use muster_fields::records::{Job, PackedJobs};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::{
@@ -47,6 +47,10 @@ impl Client {
     pub(crate) async fn job_records(&self, target: &JobTarget, cluster: &str) -> Result<Option<JobRecords>, Refusal> {
         let list = self.history(JobRecords::question(target)).await?;
         Ok(JobRecords::of(target, Job::all(list.jobs, list.now_ms, cluster)))
+    }
+
+    pub(crate) async fn account_tree(&self) -> Result<AccountTree, Refusal> {
+        Ok(AccountTree::of(&self.usage(AccountTree::question()).await?.accounts))
     }
 
     pub(crate) async fn steps(&self, question: ListSteps) -> Result<StepList, Refusal> {

@@ -2,6 +2,7 @@
 //!
 //! The names of their fields are released keys. Their comments become the descriptions of the OpenAPI document.
 
+mod account_tree;
 mod audit;
 pub mod automation;
 mod configuration;
@@ -25,6 +26,7 @@ mod waste;
 mod why;
 mod why_ended;
 
+pub use account_tree::AccountTree;
 pub use audit::{AuditEntry, why_refused};
 pub use configuration::{ConfigVersion, HostFiles, differing, same_files};
 pub use efficiency::{Advice, Efficiency};

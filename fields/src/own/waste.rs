@@ -6,9 +6,11 @@ use muster_proto::wire::ListHistory;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::account_tree::AccountTree;
 use super::efficiency::{gpus, profile, used_cpu_ms, used_mem_bytes};
 use crate::records::Job;
 
+const ROOT: &str = "root";
 const MS_IN_HOUR: f64 = 3_600_000.0;
 
 /// The runs that have ended in a period. The most idle GPU hours come first, and then the most idle CPU hours.
@@ -20,7 +22,7 @@ pub struct Waste {
     pub until_ms: u64,
     /// One row for each user.
     pub users: Vec<WasteRow>,
-    /// One row for each account, without the accounts below it.
+    /// One row for each account, with the accounts below it. The root has one if it was named or has runs of its own.
     pub accounts: Vec<WasteRow>,
 }
 
@@ -63,14 +65,30 @@ impl Waste {
         }
     }
 
-    /// A run counts with its whole length, in the period in which it has ended.
-    pub fn of(jobs: impl Iterator<Item = Job>, since_ms: u64, until_ms: u64) -> Self {
+    /// A run counts with its whole length, in the period in which it has ended. `named` are the accounts that the jobs
+    /// were selected by. The accounts above them get no row, because it would lack their other jobs.
+    pub fn of(
+        jobs: impl Iterator<Item = Job>,
+        tree: &AccountTree,
+        named: &[String],
+        since_ms: u64,
+        until_ms: u64,
+    ) -> Self {
         let mut users: BTreeMap<String, WasteRow> = BTreeMap::new();
         let mut accounts: BTreeMap<String, WasteRow> = BTreeMap::new();
         let is_counted = |job: &Job| job.is_placed() && (since_ms.max(1)..until_ms).contains(&job.row.end_ms);
+        let mut has_root_run = false;
         for job in jobs.filter(is_counted) {
             users.entry(job.spec.identity.user_name.clone()).or_default().add(&job);
-            accounts.entry(job.spec.policy.account.clone()).or_default().add(&job);
+            for account in tree.lineage(&job.spec.policy.account) {
+                accounts.entry(account.to_owned()).or_default().add(&job);
+            }
+            has_root_run |= job.spec.policy.account == ROOT;
+        }
+        if !named.is_empty() {
+            accounts.retain(|account, _| tree.is_within(account, named));
+        } else if !has_root_run {
+            accounts.remove(ROOT);
         }
         Self { since_ms, until_ms, users: worst_first(users), accounts: worst_first(accounts) }
     }
@@ -118,9 +136,29 @@ fn worst_first(rows: BTreeMap<String, WasteRow>) -> Vec<WasteRow> {
 mod tests {
     use muster_dialect::state::JobState;
     use muster_proto::durable::{Profile, ProfileInterval};
+    use muster_proto::wire::AccountPlace;
 
     use super::super::testing::{add_step, ended};
     use super::*;
+
+    #[test]
+    fn an_account_includes_its_sub_accounts() {
+        let place = |(name, parent): (&str, &str)| AccountPlace { name: name.to_owned(), parent: parent.to_owned() };
+        let places = [("root", ""), ("bio", "root"), ("physics", "root"), ("lattice", "physics"), ("qcd", "lattice")];
+        let tree = AccountTree::of(&places.map(place));
+        let runs = |named: &[String]| {
+            let selected = tree.with_sub_accounts(named);
+            let accounts = ["bio", "deleted", "physics", "qcd"].map(String::from).into_iter();
+            let accounts = accounts.filter(|it| selected.is_empty() || selected.contains(it));
+            let jobs = accounts.map(|it| ended(JobState::Completed, |job| job.spec.policy.account.clone_from(&it)));
+            let rows = Waste::of(jobs, &tree, named, 0, u64::MAX).accounts;
+            rows.iter().map(|it| format!("{} {}", it.name, it.runs)).collect::<Vec<_>>()
+        };
+        assert_eq!(runs(&[]), ["bio 1", "deleted 1", "lattice 1", "physics 2", "qcd 1"]);
+        assert_eq!(runs(&["physics".to_owned(), "qcd".to_owned()]), ["lattice 1", "physics 2", "qcd 1"]);
+        assert_eq!(runs(&["lattice".to_owned()]), ["lattice 1", "qcd 1"]);
+        assert_eq!(runs(&["deleted".to_owned()]), ["deleted 1"]);
+    }
 
     #[test]
     fn idle_gpus_come_first_and_unknown_use_is_no_waste() {
@@ -140,7 +178,7 @@ mod tests {
             }),
             of("dave", |job| job.row.end_ms = 0),
         ];
-        let waste = Waste::of(jobs.into_iter(), 0, u64::MAX);
+        let waste = Waste::of(jobs.into_iter(), &AccountTree::default(), &[], 0, u64::MAX);
         let rows: Vec<_> = waste.users.iter().map(|it| (&it.name[..], it.idle_gpu_hours, it.idle_cpu_hours)).collect();
         assert_eq!(rows, [("carol", Some(0.75), None), ("bob", None, Some(3.0)), ("alice", None, None)]);
     }

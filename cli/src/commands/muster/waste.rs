@@ -17,11 +17,14 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("waste", run)
     .options(&[
         valued("since", "TIME", "the start of the period, such as 2026-12-01 or now-30days (default: now-7days)"),
         valued("until", "TIME", "the end of the period"),
-        valued("account", "NAMES", "count only the jobs of these accounts"),
+        valued("account", "NAMES", "count only the jobs of these accounts and their sub-accounts"),
         CLUSTERS,
         JSON,
     ])
-    .details("A run counts in the period in which it has ended. \"-\" means that nothing was measured.")];
+    .details(
+        "A run counts in the period in which it has ended. An account includes its sub-accounts.\n\
+         \"-\" means that nothing was measured.",
+    )];
 
 fn run(arguments: &Arguments<'_>) -> u8 {
     let (since_ms, until_ms) = match period(arguments) {
@@ -38,9 +41,10 @@ fn run(arguments: &Arguments<'_>) -> u8 {
 }
 
 async fn ask(reach: &Reach, accounts: &[String], since_ms: u64, until_ms: u64) -> Result<Waste, Refusal> {
-    let question = ListHistory { accounts: accounts.to_vec(), ..Waste::question(since_ms, until_ms) };
+    let tree = reach.client.account_tree().await?;
+    let question = ListHistory { accounts: tree.with_sub_accounts(accounts), ..Waste::question(since_ms, until_ms) };
     let list = reach.client.history(question).await?;
-    Ok(Waste::of(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter(), since_ms, until_ms))
+    Ok(Waste::of(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter(), &tree, accounts, since_ms, until_ms))
 }
 
 fn period(arguments: &Arguments<'_>) -> Result<(u64, u64), String> {

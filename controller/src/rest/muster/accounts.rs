@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::errno;
 use muster_fields::Problem;
-use muster_fields::own::{LimitSources, UserLimit};
+use muster_fields::own::{AccountTree, LimitSources, UserLimit};
 use muster_proto::durable::usage_subject::Kind;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
@@ -49,6 +49,8 @@ pub(super) struct UsageOverTime {
 struct AccountUsage {
     account: String,
     parent: Option<String>,
+    /// The account, its parent, and so on up to the root.
+    lineage: Vec<String>,
     total_s: u64,
     /// One number for each period.
     used_s: Vec<u64>,
@@ -112,6 +114,13 @@ pub(super) async fn report(call: &RestCall, start_s: u64, end_s: u64, tres: &Str
     }
 }
 
+pub(super) async fn account_tree(call: &RestCall) -> Result<AccountTree, Problem> {
+    match call.ask(Body::ReportUsage(AccountTree::question()), "Unable to query accounts").await? {
+        Reply::UsageReport(report) => Ok(AccountTree::of(&report.accounts)),
+        _ => Err(unexpected()),
+    }
+}
+
 /// The account and the seconds of each sum that has this resource.
 fn amounts<'a>(report: &'a UsageReport, tres: &str) -> impl Iterator<Item = (&'a str, u64)> {
     report.totals.iter().filter_map(move |total| {
@@ -121,12 +130,11 @@ fn amounts<'a>(report: &'a UsageReport, tres: &str) -> impl Iterator<Item = (&'a
 }
 
 fn largest_first(series: BTreeMap<String, Vec<u64>>, report: &UsageReport) -> Vec<AccountUsage> {
-    let parents: BTreeMap<_, _> = report.accounts.iter().map(|it| (&it.name, &it.parent)).collect();
-    let usage = |(account, used_s): (String, Vec<u64>)| AccountUsage {
-        parent: parents.get(&account).copied().filter(|name| !name.is_empty()).cloned(),
-        total_s: used_s.iter().copied().fold(0, u64::saturating_add),
-        account,
-        used_s,
+    let tree = AccountTree::of(&report.accounts);
+    let usage = |(account, used_s): (String, Vec<u64>)| {
+        let lineage: Vec<String> = tree.lineage(&account).map(str::to_owned).collect();
+        let total_s = used_s.iter().copied().fold(0, u64::saturating_add);
+        AccountUsage { account, parent: lineage.get(1).cloned(), lineage, total_s, used_s }
     };
     let mut accounts: Vec<_> = series.into_iter().map(usage).collect();
     accounts.sort_by_key(|it| Reverse(it.total_s));

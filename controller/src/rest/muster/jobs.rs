@@ -9,6 +9,7 @@ use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{JobNodes, ListHistory, WhyJob};
 
+use super::accounts::account_tree;
 use crate::api::ApiServer;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, problem_of, unexpected};
@@ -59,10 +60,12 @@ pub(super) async fn waste(call: &mut RestCall) -> Result<Answer, Problem> {
     if since_ms >= until_ms {
         return Err(wrong("since", "Expected a time before \"until\""));
     }
-    let accounts = call.parameters("accounts").map(str::to_lowercase).collect();
+    let named: Vec<String> = call.parameters("accounts").map(str::to_lowercase).collect();
+    let tree = account_tree(call).await?;
+    let accounts = tree.with_sub_accounts(&named);
     let question = ListHistory { accounts, packed: true, ..Waste::question(since_ms, until_ms) };
     let jobs = call.ask_for_jobs(Body::ListHistory(question), "Unable to query jobs").await?;
-    let waste = call.in_background(move || with_all(&jobs, |jobs| Waste::of(jobs, since_ms, until_ms)));
+    let waste = call.in_background(move || with_all(&jobs, |jobs| Waste::of(jobs, &tree, &named, since_ms, until_ms)));
     Ok(Answer::own(&waste.await??))
 }
 

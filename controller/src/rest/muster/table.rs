@@ -33,7 +33,7 @@ operation!(GET "muster/job/{job_id}/output" job_files::output, "Read a part of t
     .own_answer::<job_files::Output>(),
 operation!(GET "muster/job/{job_id}/script" job_files::script, "Read the script of a job").own_answer::<job_files::JobScript>(),
 operation!(GET "muster/waste" jobs::waste, "List what users and accounts were given, against what they used")
-    .query(&[("since", "Seconds since the epoch. The default gives 7 days."), UNTIL, ("accounts", "Only jobs of these accounts.")])
+    .query(&[("since", "Seconds since the epoch. The default gives 7 days."), UNTIL, ("accounts", "Only jobs of these accounts and their sub-accounts.")])
     .own_answer::<Waste>()
     .list("users"),
 operation!(GET "muster/usage/tree" usage_tree::tree, "List the usage of accounts and their users in one period")

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_fields::Problem;
+use muster_fields::own::AccountTree;
 use muster_proto::durable::usage_subject::Kind;
 use muster_proto::wire::UsageReport;
 use schemars::JsonSchema;
@@ -52,15 +53,13 @@ pub(super) async fn tree(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 fn rows(report: &UsageReport, tres: &str) -> Vec<UsageRow> {
-    let parents: BTreeMap<&str, &str> = report.accounts.iter().map(|it| (&*it.name, &*it.parent)).collect();
-    let lineage =
-        |account| std::iter::successors(Some(account), |it| parents.get(it).copied().filter(|it| !it.is_empty()));
+    let tree = AccountTree::of(&report.accounts);
     // A key is the path from the root. The empty name sorts users before the accounts below.
     let mut sums: BTreeMap<Vec<&str>, u64> = BTreeMap::new();
     for total in &report.totals {
         let subject = total.subject.as_ref().filter(|it| matches!(it.kind(), Kind::Allocated | Kind::Unused));
         let Some((subject, seconds)) = subject.zip(total.tres_seconds.get(tres)) else { continue };
-        let mut path: Vec<&str> = lineage(&*subject.account).collect();
+        let mut path: Vec<&str> = tree.lineage(&subject.account).collect();
         path.reverse();
         let of_user = (!subject.user.is_empty()).then(|| [&path[..], &["", &subject.user]].concat());
         for key in (1..=path.len()).map(|length| path[..length].to_vec()).chain(of_user) {

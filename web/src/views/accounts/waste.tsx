@@ -61,7 +61,10 @@ export function Waste() {
         <PeriodChoice defaultDays={DEFAULT_DAYS} />
         <Export name={`waste-${first}-to-${last}`} columns={COLUMNS} rows={() => rows} />
       </Heading>
-      <Card title="Given and not used" aside={`Runs that ended from ${first} to ${last}. A dash means not measured`}>
+      <Card
+        title="Given and not used"
+        aside={`Runs that ended from ${first} to ${last}. An account includes its sub-accounts. A dash means not measured`}
+      >
         <Loaded query={query}>
           {() => <Table columns={COLUMNS} rows={rows} empty="No run has ended in this period." />}
         </Loaded>
