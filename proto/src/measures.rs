@@ -1,6 +1,6 @@
 //! Adds up what tasks have used: on a node over its tasks, and in the cluster over the nodes of a step.
 
-use crate::durable::{Energy, Measure, Usage, measure::Kind};
+use crate::durable::{Energy, JobMemory, Measure, Usage, measure::Kind};
 
 /// The amount of one task. `node`: its position in the step's nodes.
 pub fn of_task(kind: Kind, amount: u64, task: u32, node: u32) -> Measure {
@@ -23,6 +23,9 @@ pub fn add_usage(sum: &mut Usage, more: &Usage) {
     sum.system_us = sum.system_us.saturating_add(more.system_us);
     sum.out_of_memory |= more.out_of_memory;
     sum.reached_limit = sum.reached_limit.max(more.reached_limit);
+    if let Some(memory) = &more.job_memory {
+        add_job_memory(sum.job_memory.get_or_insert_default(), memory);
+    }
     sum.energy = Energy::sum([sum.energy, more.energy]);
     more.measures.iter().chain(&more.gpu_measures).for_each(|measure| add_measure(&mut sum.measures, measure));
 }
@@ -48,6 +51,13 @@ pub fn add_measure(sums: &mut Vec<Measure>, more: &Measure) {
     if (more.min, more.min_task) < (sum.min, sum.min_task) {
         (sum.min, sum.min_task, sum.min_node) = (more.min, more.min_task, more.min_node);
     }
+}
+
+fn add_job_memory(sum: &mut JobMemory, more: &JobMemory) {
+    sum.nodes = sum.nodes.saturating_add(more.nodes);
+    sum.peak_mib = sum.peak_mib.max(more.peak_mib);
+    sum.uncached_mib = sum.uncached_mib.max(more.uncached_mib);
+    sum.total_uncached_mib = sum.total_uncached_mib.saturating_add(more.total_uncached_mib);
 }
 
 #[cfg(test)]

@@ -4,10 +4,16 @@
 
 use std::ops::Range;
 
+use prost::Message;
+
 use crate::durable::{Profile, ProfileInterval};
 
 /// Intervals of a profile. A chart has at least half as many points, and a stored profile less than 1 KiB.
 pub const INTERVALS_MAX: usize = 32;
+/// Idle nodes that a profile names. They are stored with each job, and a few are enough to find the cause.
+pub const IDLE_NODES_MAX: usize = 16;
+/// One stored entry about an idle node. It has room for a long name and 128 GPUs.
+const IDLE_NODE_BYTES_MAX: usize = 400;
 /// The length of the intervals of a young job.
 const FIRST_RESOLUTION_S: u32 = 2;
 /// The longest interval of a profile. All of them together cover 17 years.
@@ -45,7 +51,9 @@ impl Profile {
     pub fn add_nodes(&mut self, other: &Self) {
         let is_valid = other.resolution_s.is_power_of_two()
             && other.resolution_s <= RESOLUTION_S_MAX
-            && other.intervals.len() <= INTERVALS_MAX;
+            && other.intervals.len() <= INTERVALS_MAX
+            && other.idle_nodes.len() <= IDLE_NODES_MAX
+            && other.idle_nodes.iter().all(|node| node.encoded_len() <= IDLE_NODE_BYTES_MAX);
         if !is_valid {
             return;
         }
@@ -69,6 +77,8 @@ impl Profile {
         self.peak_node_mem_mib = self.peak_node_mem_mib.max(other.peak_node_mem_mib);
         self.peak_gpu_mem_mib = self.peak_gpu_mem_mib.max(other.peak_gpu_mem_mib);
         self.gpu_capacity_mib = self.gpu_capacity_mib.max(other.gpu_capacity_mib);
+        self.idle_nodes.append(&mut other.idle_nodes);
+        self.idle_nodes.truncate(IDLE_NODES_MAX);
     }
 
     /// All intervals as one.
@@ -133,8 +143,6 @@ impl ProfileInterval {
 
 #[cfg(test)]
 mod tests {
-    use prost::Message;
-
     use super::*;
 
     /// A node with 128 busy processors and eight GPUs, sampled each 30 s.
@@ -175,6 +183,16 @@ mod tests {
         other.add_nodes(&busy_node(60));
         assert_eq!(one, other);
         assert_eq!(one.total().measured_ms, 6_060_000);
+    }
+
+    #[test]
+    fn only_the_first_idle_nodes_are_named() {
+        let node = Profile { idle_nodes: vec![crate::durable::IdleNode::default()], ..Profile::of_node() };
+        let mut job = Profile::default();
+        for _ in 0..100 {
+            job.add_nodes(&node);
+        }
+        assert_eq!((job.nodes, job.idle_nodes.len()), (100, IDLE_NODES_MAX));
     }
 
     #[test]

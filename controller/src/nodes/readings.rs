@@ -21,11 +21,15 @@ pub(super) fn limit_to_level(registered_node: &RegisteredNode, report: &mut Repo
     limit_energy(registered_node, report);
     let level = registered_node.member.local.read(|cluster| cluster.meta().feature_level);
     let has_profiles = Feature::JobProfiles.is_in(level);
+    let has_peaks = Feature::PeaksAndIdleNodes.is_in(level);
     let step = match &mut report.body {
         Some(Body::StepExit(step)) => Some(step),
         Some(Body::Released(released)) => {
             if !has_profiles {
                 released.profile = None;
+            }
+            if !has_peaks && let Some(profile) = &mut released.profile {
+                profile.idle_nodes.clear();
             }
             released.exit.as_mut()
         }
@@ -34,6 +38,9 @@ pub(super) fn limit_to_level(registered_node: &RegisteredNode, report: &mut Repo
     let Some(step) = step else { return };
     if !Feature::CheckedCauses.is_in(level) {
         step.exit.usage.set_reached_limit(MemoryLimit::Unknown);
+    }
+    if !has_peaks {
+        step.exit.usage.job_memory = None;
     }
     if !has_profiles {
         step.exit.first_failure = None;

@@ -14,6 +14,7 @@ mod job_records;
 mod job_usage;
 mod job_view;
 mod limits;
+mod measured;
 mod mentions;
 mod node_faults;
 mod outage;

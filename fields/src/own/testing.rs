@@ -2,7 +2,7 @@
 
 use muster_dialect::state::JobState;
 use muster_proto::durable::measure::Kind;
-use muster_proto::durable::{Attempt, JobKind, JobTarget, StepProgress, StepRecord, StepSpec, StepState};
+use muster_proto::durable::{Attempt, JobKind, JobMemory, JobTarget, StepProgress, StepRecord, StepSpec, StepState};
 use muster_proto::measures::of_task;
 use muster_proto::wire::StepInfo;
 
@@ -47,6 +47,10 @@ pub(super) fn add_step(job: &mut Job, cpu_s: u64, mem_mib: u64) -> &mut StepProg
     let mut progress = StepProgress { state: StepState::Ended.into(), ..StepProgress::default() };
     progress.usage.user_us = cpu_s * 1_000_000;
     progress.usage.measures = vec![of_task(Kind::ResidentBytes, mem_mib << 20, 0, 0)];
+    let peak_mib = mem_mib as u32;
+    let memory =
+        JobMemory { nodes: job.info.num_nodes, peak_mib, uncached_mib: peak_mib, total_uncached_mib: peak_mib };
+    progress.usage.job_memory = Some(memory);
     let step = StepRecord { spec: Some(StepSpec::default()), progress: Some(progress), ..StepRecord::default() };
     job.info.steps.push(StepInfo { step: Some(step), nodes: "n1".to_owned(), ..StepInfo::default() });
     job.info.steps[0].step.as_mut().and_then(|step| step.progress.as_mut()).expect("it was just added")

@@ -128,6 +128,7 @@ features! {
     RestartPriority = 12, "The priority of a restart orders one start. Preemption and `scontrol requeue` do not earn it.";
     ProvisionalEnds = 12, "Commands, mail and the feed treat a job that may still come back as a live job.";
     FrozenSteps = 12, "A node with witnesses freezes its steps at the end of its lease, and a leader can thaw them.";
+    PeaksAndIdleNodes = 12, "A job remembers the kernel's peak of its memory, and which of its nodes and GPUs were idle.";
     CheckedCauses = 12, "A step remembers which memory limit it has reached, and a reboot dates from the node's last answer.";
     MemoryOfStepCores = 12, "A step gets `--mem-per-cpu` for each usable CPU that it has, and not only for those of its tasks.";
     StepsOfOwnRun = 12, "The `srun` of an earlier run can neither create nor end a step in the job's next run.";

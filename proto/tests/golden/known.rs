@@ -37,6 +37,7 @@ known! {
         AdvanceFeed BeginStageIn Buffer BufferRequest FinishBufferCall FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
         AuditRow CodedRefusal Logging QueueTimes RecordAudit SetLogging
         ActOnIdleGpus FailedTask GpuRecording IdleGpus LaunchError Profile ProfileInterval Recording Recordings StepRecording
+        IdleNode JobMemory
         EndHungJob FaultRecord FirstFailure GpuHealth Interruption NodeFault QuickFailure RecordGpuHealth Recovery
         ReservedNode SharePeak HetStep UpdateStep AskedResources AskedSize Defaults Tuning
         AdmitReplica Allocation Answer ApplyConfig ArraySpec Attempt AttemptNode Batch BeginFenceCall
