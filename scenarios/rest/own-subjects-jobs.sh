@@ -43,7 +43,7 @@ expect "[$JOB]" "$(got '.entries[].jobs')"
 must_api "$BOB" GET audit
 expect '[]' "$(got .entries)"
 
-# The nodes measure a running step, with the rights and the result of sstat.
+# The nodes measure a running step, with the result of sstat. An operator may ask too.
 add_user carol physics adminlevel=operator
 submit alice -t10 -w n1,n2 -o "$WORK/busy" --wrap 'srun sh -c "seq 30000000 >/dev/null; echo busy; exec sleep 600"'
 await 60 2 grep -sc busy "$WORK/busy"
@@ -53,8 +53,7 @@ for number in 1 2 3; do URL=http://127.0.0.$number:6830 await 20 true,true, live
 expect_part "mem=$(live "$ROOT" '.steps[1].used_mem_bytes')," "$(sstat -nP --noconvert -j "$JOB.0" -o tresusageintot)"
 must_api carol GET "job/$JOB/usage"
 expect 'false,false,n[1-2]' "$(got "$STEP")"
-api carol GET "job/$JOB/usage?live=true"
-expect_error 422 2002
+await 20 true,true, live carol "$STEP"
 kill -9 "$(<"$DIR/run/n1.pid")"
 await 20 true,true,n1 live "$ALICE" "$STEP"
 expect '[null,"n1"]' "$(live "$ALICE" '.steps[0] | [.used_cpu_ms, .unmeasured_nodes]')"

@@ -139,6 +139,7 @@ impl Call<'_> {
             Body::NotifyJob(request) => self.change(Command::NotifyJob(request)).await,
 
             Body::ListHostConfigs(request) => self.host_configs(request).await,
+            Body::MeasureJobs(request) => Box::pin(self.measure_jobs(request)).await,
             Body::WaitJob(request) => self.wait_job(request).await,
             Body::WaitStep(request) => self.wait_step(request).await,
             Body::Ping(_) | Body::InitCluster(_) => Ok(pong(self.controller)),

@@ -63,14 +63,15 @@ impl ApiServer {
     pub(super) async fn enter(&self, caller: &mut Caller, request: &ApiRequest) -> Result<Share, Refusal> {
         self.charge(caller.uid)?;
         let place = self.place(self.controller.limits.enter(caller.holder(), request.only_reads, request.bytes))?;
-        caller.name = self.name_for_private_data(caller).await.unwrap_or_default();
+        caller.name = self.name_for_private_data(caller, &request.body).await.unwrap_or_default();
         Ok(place)
     }
 
     /// Accounts know users by name. Without a name, the caller is neither an operator nor a coordinator.
-    async fn name_for_private_data(&self, caller: &Caller) -> Option<String> {
+    async fn name_for_private_data(&self, caller: &Caller, body: &request::Body) -> Option<String> {
         let config = self.controller.member().filter(|_| !caller.admin)?.config()?;
-        if !config.settings.accounting || config.conf.private_data.is_empty() {
+        let is_always_private = matches!(body, request::Body::MeasureJobs(_));
+        if !config.settings.accounting || (config.conf.private_data.is_empty() && !is_always_private) {
             return None;
         }
         Some(self.controller.auth.user_by_uid(caller, caller.uid).await.ok()??.name)

@@ -15,7 +15,7 @@ use super::refusal::Refusal;
 pub(crate) struct Caller {
     pub(crate) uid: u32,
     pub(crate) gid: u32,
-    /// The login name, if `PrivateData` makes it matter. Otherwise reads do not wait for the name service.
+    /// The login name, if it decides what the caller may see. Otherwise reads do not wait for the name service.
     pub(crate) name: String,
     /// root or SlurmUser.
     pub(crate) admin: bool,

@@ -113,5 +113,6 @@ kinds! {
     ShowBuffers(Body::ShowBuffers(_)) = "REQUEST_BURST_BUFFER_INFO" 2037,
     TestFilter(Body::TestFilter(_)) = "MUSTER_TEST_FILTER" 9820,
     CreateWebToken(Body::CreateWebToken(_)) = "REQUEST_AUTH_TOKEN" 5039,
+    MeasureJobs(Body::MeasureJobs(_)) = "MUSTER_MEASURE_JOBS" 9950,
     CorrectTime(Body::CorrectTime(_)) = "MUSTER_CORRECT_TIME" 9037,
 }

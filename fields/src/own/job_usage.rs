@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::hostlist;
-use muster_proto::durable::{Energy, Measure, Profile, StepState, measure::Kind};
+use muster_proto::durable::{Energy, Profile, StepState, measure::Kind};
 use muster_proto::measures::add_measure;
+use muster_proto::wire::NodeMeasures;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -81,14 +82,6 @@ impl From<Energy> for UsedEnergy {
     fn from(Energy { joules, is_estimate }: Energy) -> Self {
         Self { joules, is_estimate }
     }
-}
-
-/// What the tasks of a running step have used on one node.
-pub struct NodeMeasures {
-    pub step_id: u32,
-    pub node: String,
-    pub measures: Vec<Measure>,
-    pub energy: Option<Energy>,
 }
 
 /// By step and node.

@@ -34,7 +34,7 @@ pub use efficiency::{Advice, Efficiency};
 pub use fence::{FENCE_WHY_BYTES_MAX, Fence, Fences, fence_request};
 pub use holders::{Holder, WaitsFor, holders};
 pub use job_records::JobRecords;
-pub use job_usage::{JobUsage, NodeMeasures};
+pub use job_usage::JobUsage;
 pub use job_view::JobView;
 pub use limits::{LimitSources, UserLimit};
 pub use mentions::Mentions;

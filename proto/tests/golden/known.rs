@@ -65,6 +65,7 @@ known! {
         Knock Knocked QuietTime FilePart JobChange Mention ReadFilePart ReadProfile
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         KeySample KeyTest
+        JobUse LiveUse MeasureJobs NodeMeasures
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
         AdoptionList ImportPart ListAdoptions ListSnapshots SnapshotFile SnapshotList

@@ -7,12 +7,11 @@ use muster_fields::records::{Job, PackedJobs};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
-use muster_proto::wire::{JobNodes, ListHistory, WhyJob};
+use muster_proto::wire::{ListHistory, LiveUse, MeasureJobs, WhyJob};
 
 use super::accounts::account_tree;
-use crate::api::ApiServer;
 use crate::rest::answer::Answer;
-use crate::rest::call::{RestCall, problem_of, unexpected};
+use crate::rest::call::{RestCall, unexpected};
 use crate::rest::query::{number, wrong};
 use crate::rest::slurm::{named_job, target_of};
 
@@ -46,11 +45,16 @@ pub(super) async fn usage(call: &mut RestCall) -> Result<Answer, Problem> {
     if !call.flag("live")? {
         return Ok(Answer::own(&JobUsage::of(&job, &[], &[])));
     }
-    let failed = format!("Unable to measure JobId={}", call.name);
-    let signed = call.sign(Body::JobNodes(JobNodes { sluid: job.row.sluid, ..JobNodes::default() }), &failed).await?;
-    let live = ApiServer::new(call.controller.clone()).measure_here(&signed, &call.peer).await;
-    let live = live.map_err(|refusal| problem_of(refusal, &failed))?;
-    Ok(Answer::own(&JobUsage::of(&job, &live.measures, &live.profiles)))
+    let mut live = measure(call, MeasureJobs { sluids: vec![job.row.sluid] }).await?;
+    let live = live.jobs.remove(&job.row.sluid).unwrap_or_default();
+    Ok(Answer::own(&JobUsage::of(&job, &live.measures, live.profile.as_slice())))
+}
+
+async fn measure(call: &RestCall, question: MeasureJobs) -> Result<LiveUse, Problem> {
+    match call.ask(Body::MeasureJobs(question), &format!("Unable to measure JobId={}", call.name)).await? {
+        Reply::LiveUse(live) => Ok(live),
+        _ => Err(unexpected()),
+    }
 }
 
 pub(super) async fn waste(call: &mut RestCall) -> Result<Answer, Problem> {

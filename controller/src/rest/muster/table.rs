@@ -51,7 +51,7 @@ operation!(GET "muster/node/{node_name}/events" node_jobs::events, "List the tim
 operation!(POST "muster/node/{node_name}/confirm-dead" nodes::confirm_dead, "Confirm that a lost node is off, and release its jobs")
     .own_body::<nodes::Confirmation>()
     .own_answer::<Changed>(),
-operation!(GET "muster/job/{job_id}/usage" jobs::usage, "Read the steps of a job, and what they have used").query(&[("live", "true: ask the nodes about the running steps. Only for the job's owner, root and SlurmUser.")]).own_answer::<JobUsage>().list("steps"),
+operation!(GET "muster/job/{job_id}/usage" jobs::usage, "Read the steps of a job, and what they have used").query(&[("live", "true: ask the nodes about the running steps. Only for users who may cancel the job.")]).own_answer::<JobUsage>().list("steps"),
 operation!(GET "muster/external-jobs" external::list, "List the external jobs that were submitted with await_release").own_answer::<external::ExternalJobs>().list("jobs"),
 operation!(POST "muster/external-job/{job_id}/release" external::release, "End an external job, and free its resources").own_body::<external::Release>().own_answer::<Changed>(),
 operation!(GET "muster/limits" accounts::limits, "List the limits of a user, with their use").query(&[("user", "A name. The default is the caller.")]).own_answer::<accounts::UserLimits>().list("limits"),
