@@ -33,8 +33,13 @@ impl Call<'_> {
             return Err(too_many_unread(self.controller));
         }
         // Only the leader knows which replicas answer, how far they are, and the load of nodes. `sdiag` is about the leader.
-        let needs_leader =
-            matches!(body, request::Body::ListReplicas(_) | request::Body::ListNodes(_) | request::Body::Stats(_));
+        let needs_leader = matches!(
+            body,
+            request::Body::ListReplicas(_)
+                | request::Body::ListNodes(_)
+                | request::Body::ListIdleGpus(_)
+                | request::Body::Stats(_)
+        );
         let age = if self.caller.stale { Some(self.age()?) } else { None };
         if needs_leader && !self.caller.local && age.is_none() {
             self.require_leader()?;
@@ -152,6 +157,9 @@ impl Call<'_> {
             Body::PlanAccounting(request) => {
                 let origin = caller.origin(&self.caller_name().await);
                 Reply::AccountingPlan(views::accounting_plan(member, &origin, &request)?)
+            }
+            Body::ListIdleGpus(request) => {
+                Reply::IdleGpus(views::idle_gpus(controller, member, caller, &request).await?)
             }
             Body::JobNodes(request) => Reply::NodeAddresses(views::job_nodes(member, caller, &request)?),
             // Listings, changes and waits were routed before.

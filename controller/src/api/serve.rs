@@ -70,7 +70,7 @@ impl ApiServer {
     /// Accounts know users by name. Without a name, the caller is neither an operator nor a coordinator.
     async fn name_for_private_data(&self, caller: &Caller, body: &request::Body) -> Option<String> {
         let config = self.controller.member().filter(|_| !caller.admin)?.config()?;
-        let is_always_private = matches!(body, request::Body::MeasureJobs(_));
+        let is_always_private = matches!(body, request::Body::MeasureJobs(_) | request::Body::ListIdleGpus(_));
         if !config.settings.accounting || (config.conf.private_data.is_empty() && !is_always_private) {
             return None;
         }

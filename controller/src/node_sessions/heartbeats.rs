@@ -5,10 +5,11 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use muster_model::cluster::Unvouched;
-use muster_proto::durable::NodeReading;
+use muster_proto::durable::{GpuActivity, NodeReading};
 use muster_proto::wire::{Heartbeat, Trouble};
 use tokio::time::Instant;
 
+use super::gpu_reports::{GpuReports, REPORT_AGE_MAX};
 use super::quiet_times::{Quiet, QuietTimes};
 
 /// Troubles that are kept of one node, and subjects in the metrics. It is enough for every key that names a path.
@@ -85,6 +86,7 @@ struct Heartbeats {
     quiet_times: QuietTimes,
     /// The same for the jobs whose GPUs are idle.
     idle_gpus: QuietTimes,
+    gpu_reports: GpuReports,
     /// SLUIDs of the jobs that have a silent node.
     partly_silent: Arc<BTreeSet<u64>>,
     /// When this leadership began. Earlier heartbeats do not count. `None`: this controller does not lead.
@@ -132,7 +134,7 @@ impl NodeHeartbeats {
     /// A heartbeat of `node` arrived.
     pub(crate) fn heartbeat_received(&self, node: u32, heartbeat: &Heartbeat) {
         let Heartbeat { load_hundredths, free_mem_mib, refused_orders, clock_ms, certificates_end_s, .. } = *heartbeat;
-        let Heartbeat { quiet_times, idle_gpus, .. } = heartbeat;
+        let Heartbeat { quiet_times, idle_gpus, gpu_activity, .. } = heartbeat;
         let troubles: Vec<Trouble> = heartbeat.troubles.iter().take(TROUBLES_MAX).cloned().collect();
         let at = Instant::now();
         let clock = (clock_ms != 0).then_some((clock_ms, at));
@@ -153,6 +155,7 @@ impl NodeHeartbeats {
         }
         all.quiet_times.replace(node, at, quiet_times);
         all.idle_gpus.replace(node, at, idle_gpus);
+        all.gpu_reports.replace(node, at, gpu_activity);
     }
 
     /// The last time in which `node` has seen no progress of this attempt. `None`: it has not said so.
@@ -168,6 +171,17 @@ impl NodeHeartbeats {
     /// The SLUIDs of the jobs whose GPUs are idle on some node.
     pub(crate) fn jobs_with_idle_gpus(&self) -> BTreeSet<u64> {
         self.lock().idle_gpus.sluids()
+    }
+
+    /// The measured GPUs of this attempt on `node`. `None`: this leader has not heard the node recently.
+    pub(crate) fn gpu_activity(&self, node: u32, sluid: u64, attempt: u32) -> Option<Vec<GpuActivity>> {
+        let all = self.lock();
+        let now = Instant::now();
+        let (was_heard, silence) = all.silence(node, now)?;
+        if !was_heard || silence > REPORT_AGE_MAX {
+            return None;
+        }
+        Some(all.gpu_reports.get(node, sluid, attempt, now))
     }
 
     /// The troubles of `node` at its last heartbeat.
@@ -257,6 +271,7 @@ impl NodeHeartbeats {
         all.refusals.retain(|node, _| exists(*node));
         all.quiet_times.retain(&exists);
         all.idle_gpus.retain(&exists);
+        all.gpu_reports.retain(&exists);
     }
 
     /// This controller no longer leads.

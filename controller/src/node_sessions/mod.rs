@@ -4,6 +4,7 @@
 
 mod closed_port;
 mod config_hash;
+mod gpu_reports;
 mod greetings;
 mod heartbeats;
 mod interval;

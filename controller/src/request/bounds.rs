@@ -52,6 +52,7 @@ pub(crate) fn normalize(body: &mut Body) -> Result<(), Refusal> {
             normalize_list(&mut request.accounts)?;
             normalize_list(&mut request.users)
         }
+        Body::ListIdleGpus(request) => normalize_list(&mut request.accounts),
         Body::ListAudit(request) => {
             check_count("jobs", request.jobs.len(), AUDITED_JOBS_MAX)?;
             normalize_list(&mut request.users)

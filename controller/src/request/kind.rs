@@ -114,5 +114,6 @@ kinds! {
     TestFilter(Body::TestFilter(_)) = "MUSTER_TEST_FILTER" 9820,
     CreateWebToken(Body::CreateWebToken(_)) = "REQUEST_AUTH_TOKEN" 5039,
     MeasureJobs(Body::MeasureJobs(_)) = "MUSTER_MEASURE_JOBS" 9950,
+    ListIdleGpus(Body::ListIdleGpus(_)) = "MUSTER_LIST_IDLE_GPUS" 9951,
     CorrectTime(Body::CorrectTime(_)) = "MUSTER_CORRECT_TIME" 9037,
 }

@@ -4,7 +4,7 @@
 use prost::encoding::{DecodeContext, decode_key, skip_field};
 
 /// Fields of `Request.body` that only read, by their numbers in `client.proto`: listings and the like, but not fences.
-const READS: [std::ops::RangeInclusive<u32>; 5] = [40..=48, 92..=93, 101..=108, 290..=291, 441..=441];
+const READS: [std::ops::RangeInclusive<u32>; 5] = [40..=48, 92..=93, 101..=109, 290..=291, 441..=441];
 /// All fields of the body. If there are several, the last one counts.
 const BODY: std::ops::RangeInclusive<u32> = 10..=999;
 

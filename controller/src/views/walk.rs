@@ -52,6 +52,11 @@ pub(super) async fn records(
     found.into_iter().map(Job::into_listed).collect()
 }
 
+/// The records that have resources on any node.
+pub(super) async fn active(member: &ReplicaContext) -> Vec<Arc<Job>> {
+    walk(member, |cluster, after| part(cluster.jobs.active_after(after))).await
+}
+
 async fn of_user(member: &ReplicaContext, user: u32) -> Vec<Arc<Job>> {
     walk(member, |cluster, after| part(cluster.jobs.of_user_after(user, after))).await
 }

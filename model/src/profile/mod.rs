@@ -3,6 +3,7 @@
 //! The daemon takes the samples, and this module adds them up. A quantity that was not measured adds nothing, so it never
 //! counts as zero. No sample leaves the node by itself: the release of an attempt carries its whole profile.
 
+mod activity;
 mod gpus;
 mod recorder;
 mod sample;

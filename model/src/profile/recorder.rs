@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use muster_proto::durable::{Measure, Profile, ProfileInterval, Recording, Usage};
 use muster_proto::measures::cpu_ms;
-use muster_proto::wire::QuietTime;
+use muster_proto::wire::{AttemptGpus, QuietTime};
 
-use super::{Sample, SampledAttempt, gpus};
+use super::{Sample, SampledAttempt, activity, gpus};
 use crate::agent::{AttemptKey, StepKey};
 
 /// The shortest pause between two samples. A shorter job costs no sample, and has no profile.
@@ -58,6 +58,7 @@ impl Recorder {
         let Some(recording) = self.0.get_mut(&attempt.key).filter(|it| it.sampled_ms < sample.now_ms) else { return };
         recording.profile.get_or_insert_with(Profile::of_node);
         add_tasks(recording, attempt, sample);
+        recording.gpu_activity = activity::after_sample(recording, &attempt.gpus, sample);
         add_gpus(recording, attempt, sample);
         recording.sampled_ms = sample.now_ms;
     }
@@ -92,6 +93,12 @@ impl Recorder {
     pub fn gpu_measures(&self, step: StepKey, others: &[Measure]) -> Vec<Measure> {
         let recording = self.0.get(&step.attempt).and_then(|it| it.steps.get(&step.step));
         recording.zip(others.first()).map_or_else(Vec::new, |(step, tasks)| gpus::measures(&step.gpus, tasks))
+    }
+
+    /// Says for each GPU with a recent sample whether it is idle.
+    #[must_use]
+    pub fn gpu_activity(&self, now_ms: u64, period_ms: u64) -> Vec<AttemptGpus> {
+        self.0.values().filter_map(|it| activity::report(it, now_ms, period_ms)).collect()
     }
 
     /// The attempts whose GPUs were all idle in their last samples.

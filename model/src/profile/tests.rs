@@ -72,6 +72,23 @@ fn work_an_unknown_load_and_a_gap_each_end_the_idle_time() {
 }
 
 #[test]
+fn each_gpu_has_its_own_idle_time_and_an_old_or_unknown_load_is_not_reported() {
+    let reported = |recorder: &Recorder, age_s: u64| {
+        let attempts = recorder.gpu_activity(START_MS + age_s * 1_000, PERIOD_MS);
+        attempts.into_iter().flat_map(|it| it.gpus).map(|gpu| (gpu.index, gpu.idle_ms)).collect::<Vec<_>>()
+    };
+    let mut recorder = Recorder::default();
+    sample(&mut recorder, 10, Some(0), [Some(0), Some(0)]);
+    let mut recorder = Recorder::of(recorder.stored());
+    sample(&mut recorder, 20, Some(0), [Some(80), Some(0)]);
+    assert_eq!(reported(&recorder, 25), [(0, None), (1, Some(10_000))]);
+    assert_eq!(idle_s(&recorder), 0, "the rule that ends jobs sees work");
+    assert!(reported(&recorder, 80).is_empty());
+    sample(&mut recorder, 90, Some(0), [None, Some(0)]);
+    assert_eq!(reported(&recorder, 90), [(1, Some(0))]);
+}
+
+#[test]
 fn a_job_of_a_second_has_no_profile() {
     let mut recorder = Recorder::default();
     assert!(!recorder.is_due(&attempt(), START_MS + 1_000, PERIOD_MS));

@@ -304,6 +304,7 @@ impl AgentLoop {
             gpus: self.gpu_health.as_ref().map(|health| health.borrow().clone()),
             quiet_times: self.progress.quiet_times(),
             idle_gpus: self.sampling.as_ref().map(Sampling::idle_gpus).unwrap_or_default(),
+            gpu_activity: self.sampling.as_ref().map(Sampling::gpu_activity).unwrap_or_default(),
             key_test: self.key_tester.as_ref().and_then(KeyTester::newest),
             // The session adds the clock.
             ..Heartbeat::default()

@@ -10,7 +10,7 @@ use futures::future::join_all;
 use muster_model::agent::{Agent, AttemptKey, StepKey};
 use muster_model::profile::{Recorder, Sample, SampledAttempt, TaskLoad, sampled_attempts};
 use muster_proto::durable::{RecordStepExit, Recordings};
-use muster_proto::wire::{QuietTime, Report, report::Body};
+use muster_proto::wire::{AttemptGpus, QuietTime, Report, report::Body};
 use prost::Message;
 use tokio::task::AbortHandle;
 use tokio::time::sleep;
@@ -77,6 +77,12 @@ impl Sampling {
     /// For a heartbeat.
     pub(super) fn idle_gpus(&self) -> Vec<QuietTime> {
         self.sampler.recorder().idle_gpus(self.sampler.now_ms())
+    }
+
+    /// For a heartbeat.
+    pub(super) fn gpu_activity(&self) -> Vec<AttemptGpus> {
+        let Some(period) = self.sampler.probes.period() else { return Vec::new() };
+        self.sampler.recorder().gpu_activity(self.sampler.now_ms(), period.as_millis() as u64)
     }
 
     /// For the next daemon.

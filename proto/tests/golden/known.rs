@@ -57,7 +57,7 @@ known! {
         AttemptEnergy Energy EnergyAccount EnergyLedger EnergyReading EnergyShare MeterState NodeEnergy NodeReading RecordReadings
         AccessList ChangeResources PortRange ReservedDevices ResourceRow WantedDevices
         Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions CreateNodes DeleteNodes Filtered
-        Witness WitnessSet
+        Witness WitnessSet GpuActivity
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
     wire {
@@ -65,7 +65,7 @@ known! {
         Knock Knocked QuietTime FilePart JobChange Mention ReadFilePart ReadProfile
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         KeySample KeyTest
-        JobUse LiveUse MeasureJobs NodeMeasures
+        JobUse LiveUse MeasureJobs NodeMeasures AttemptGpus IdleGpu IdleGpuList ListIdleGpus
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList
         AdoptionList ImportPart ListAdoptions ListSnapshots SnapshotFile SnapshotList

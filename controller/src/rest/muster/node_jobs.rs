@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use muster_dialect::{errno, hostlist};
 use muster_fields::Problem;
-use muster_fields::own::{self, Holder};
+use muster_fields::own::{self, Holder, IdleGpus};
 use muster_proto::durable::{NodeRow, Series, record_row::About};
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
-use muster_proto::wire::{ListJobs, ListNodes, ListRecords};
+use muster_proto::wire::{ListIdleGpus, ListJobs, ListNodes, ListRecords};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -79,6 +79,16 @@ pub(super) async fn holders(call: &mut RestCall) -> Result<Answer, Problem> {
     let jobs = call.ask_for_jobs(Body::ListJobs(question), "Unable to query jobs").await?;
     let jobs = call.in_background(move || with_all(&jobs, |jobs| own::holders(jobs, &by_index))).await??;
     Ok(Answer::own(&Holders { jobs, nodes }))
+}
+
+pub(super) async fn idle_gpus(call: &mut RestCall) -> Result<Answer, Problem> {
+    let accounts = call.parameters("accounts").map(str::to_lowercase).collect();
+    let node = call.whole_parameters("node").last().unwrap_or_default().to_owned();
+    let question = Body::ListIdleGpus(ListIdleGpus { accounts, node });
+    let Reply::IdleGpus(list) = call.ask(question, "Unable to tell which GPUs are idle").await? else {
+        return Err(unexpected());
+    };
+    call.in_background(move || Answer::own(&IdleGpus::from(list))).await
 }
 
 pub(super) async fn events(call: &mut RestCall) -> Result<Answer, Problem> {

@@ -1,6 +1,6 @@
 //! The operations below `/muster/v1`.
 
-use muster_fields::own::{JobUsage, JobView, Topology, Waste, Why, doctor::Report};
+use muster_fields::own::{IdleGpus, JobUsage, JobView, Topology, Waste, Why, doctor::Report};
 
 use super::change::Changed;
 use super::{
@@ -36,6 +36,10 @@ operation!(GET "muster/waste" jobs::waste, "List what users and accounts were gi
     .query(&[("since", "Seconds since the epoch. The default gives 7 days."), UNTIL, ("accounts", "Only jobs of these accounts and their sub-accounts.")])
     .own_answer::<Waste>()
     .list("users"),
+operation!(GET "muster/idle-gpus" node_jobs::idle_gpus, "List the GPUs that are allocated and idle now")
+    .query(&[("accounts", "Only jobs of these accounts, and of those below them."), ("node", "Only this node.")])
+    .own_answer::<IdleGpus>()
+    .list("gpus"),
 operation!(GET "muster/usage/tree" usage_tree::tree, "List the usage of accounts and their users in one period")
     .query(&[("since", "Seconds since the epoch. The default gives 30 days."), UNTIL, ("tres", "The resource. The default is cpu.")])
     .own_answer::<usage_tree::UsageTree>()
