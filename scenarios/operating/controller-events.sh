@@ -22,7 +22,8 @@ must scontrol create reservation ReservationName=later Start=now+1hour Duration=
 must scontrol create reservation ReservationName=short Start=now Duration=10 Nodes=n4 Users=root
 await 10 "begin deleted / begin short" of_reservations
 must scontrol delete ReservationName=deleted
-must scontrol update ReservationName=short EndTime=now+2
+# The end is refused if it has passed when the request arrives.
+must eventually 10 scontrol update ReservationName=short EndTime=now+2
 await 10 "begin deleted / begin short / end short" of_reservations
 
 expect_refusal alice "Invalid job array specification" -a 1-4%2

@@ -6,8 +6,9 @@ start_site policy PriorityDecayHalfLife=0 PriorityUsageResetPeriod=NONE
 add_account physics
 add_user alice physics
 
-submit alice --wrap "until [ -e $WORK/end ]; do sleep 0.1; done; date +%s >$WORK/ended"
+submit alice --wrap "touch $WORK/began; until [ -e $WORK/end ]; do sleep 0.1; done; date +%s >$WORK/ended"
 await_state "$JOB" RUNNING
+eventually 15 test -e began || wrong "the script has not started"
 for name in "${CONTROLLERS[@]}"; do kill -9 "$(cat "$DIR/run/$name.pid")"; done
 for name in "${CONTROLLERS[@]}"; do until_true 60 "the end of $name" is_gone "$name" || exit 1; done
 touch end

@@ -31,7 +31,7 @@ await 20 idle here /home/sinfo -ho %T
 # Jobs have a scope of their own only on a host without version 1.
 scopes=(muster-n1.scope)
 here test -d /sys/fs/cgroup/unified || scopes+=(slurmstepd.scope)
-expect_job() { expect_match "0::.*/${scopes[-1]}/.*/task_0" "$(here timeout 30 /home/srun grep ^0: /proc/self/cgroup 2>&1)" "$1"; }
+expect_job() { expect_match "0::.*/${scopes[-1]}/.*/task_0" "$(here timeout 30 /home/srun -Q grep ^0: /proc/self/cgroup 2>&1)" "$1"; }
 expect_job "at first"
 here systemctl stop "${scopes[@]}"
 expect_job "after the scope was stopped"

@@ -9,7 +9,7 @@ add_account physics
 for user in alice bob; do
   add_user $user physics
   submit $user -J "work-of-$user" --wrap 'srun sleep 1'
-  await_state "$JOB" COMPLETED
+  await 15 COMPLETED sacct -nXP -j "$JOB" -o state
 done
 await 30 '' squeue -h -t all
 run muster erase-user alice --yes

@@ -18,7 +18,8 @@ add_account physics
 add_user alice physics
 add_user bob physics
 submit alice --wrap 'srun sleep 1' && old=$JOB
-await_state "$old" COMPLETED
+await 15 '' squeue -h
+await 15 COMPLETED sacct -nXP -j "$old" -o state
 manage modify job where jobid="$old" set comment=checked
 submit bob -H -a 1-300
 for task in $(seq 2 2 300); do echo "${JOB}_$task"; done | xargs scancel

@@ -13,7 +13,8 @@ cat >job <<'S'
 echo "job $CUDA_VISIBLE_DEVICES"
 srun -n1 --gres=gpu:1 sh -c 'echo "one $CUDA_VISIBLE_DEVICES"'
 srun -n2 --gpus-per-task=1 sh -c 'echo "task$SLURM_PROCID $CUDA_VISIBLE_DEVICES"' | sort
-for i in 1 2; do srun -n1 --exact --mem=10 --gres=gpu:1 sh -c 'echo "step $CUDA_VISIBLE_DEVICES"; sleep 3' & done | sort
+meet='echo "step $CUDA_VISIBLE_DEVICES"; touch up.$0; until [ -e up.1 ] && [ -e up.2 ]; do sleep 0.1; done'
+for i in 1 2; do srun -n1 --exact --mem=10 --gres=gpu:1 sh -c "$meet" $i & done | sort
 wait
 srun -n1 --gres=gpu:3 echo too many
 echo "rc $?"

@@ -6,11 +6,14 @@ start_site plain
 
 printf 'stty size; tty >/dev/null && echo a terminal; exit 6\n' >typed
 {
-  sleep 3
+  eventually 15 grep -aq 'ready>' shown
   cat typed
-  sleep 2
-} | timeout 40 script -qec 'stty rows 33 cols 101; srun --pty bash --norc -i' log >/dev/null
-rc=$?
+  eventually 15 test -e ended
+} | {
+  timeout 40 script -qec 'stty rows 33 cols 101; srun --pty env PS1="ready>" bash --norc -i' log >shown
+  echo $? >ended
+}
+rc=$(<ended)
 grep -aq '33 101' log || wrong "size: $(tr -d '\r' <log | tail -5)"
 grep -aq '^a terminal' log || wrong "no terminal: $(tr -d '\r' <log | tail -5)"
-[ $rc = 6 ] || wrong "exit $rc, not 6"
+[ "$rc" = 6 ] || wrong "exit $rc, not 6"

@@ -38,5 +38,7 @@ expect "$j+0|3:0" "$(listed -j "$j" --whole-hetjob=no)"
 expect "$j+0|3:0 $j+1|3:0" "$(listed -j "$j+1" --whole-hetjob=yes)"
 eventually 15 is_idle
 expect "0: n1 1: n2" "$(as alice salloc -Q -N2 srun -l -N1 : -N1 printenv SLURMD_NODENAME | sort | xargs)" "a plain job"
+eventually 15 is_idle
 expect "0: n1 1: n2" "$(as alice salloc -Q -N3 srun -l : printenv SLURMD_NODENAME 2>&1 | sort | xargs)" "without sizes"
+eventually 15 is_idle
 expect "0: n1 1: n2 2: n3" "$(as alice salloc -Q -N3 srun -l -n2 : printenv SLURMD_NODENAME 2>&1 | sort | xargs)" "one size"

@@ -33,6 +33,7 @@ expect "n2 / n4" "$(srun -Q -p tree -N2 printenv SLURMD_NODENAME | sort | one_li
 # Segments.
 run sbatch -p racks -N3 --segment=2 --wrap true
 expect_match "1 .*evenly divisible.*" "$RC $ERR"
+eventually 15 is_idle
 expect "n[1,3] / 1" "$(salloc -Q -p racks -N2 --segment=1 --spread-segments printenv SLURM_JOB_NODELIST SLURM_JOB_SEGMENT_SIZE | one_line)"
 expect_part "on nodes n[2-3] " "$(sbatch --test-only -p racks -N2 -x n1,n4 --segment=1 --wrap true 2>&1)"
 edges=$(new_job alice -w n1,n4 --exclusive --wrap 'sleep 500')

@@ -8,7 +8,8 @@ scontrol create reservation reservationname=steps617 starttime=now duration=10 u
 j=$(new_job alice --reservation=steps617 -t 5 -o out --wrap 'echo $SLURM_JOB_RESERVATION; exec sleep 60')
 await_state "$j" RUNNING
 eventually 10 has_lines out 1
-scontrol update reservationname=steps617 endtime=now+3 >/dev/null
+# The end is refused if it has passed when the request arrives.
+eventually 10 scontrol update reservationname=steps617 endtime=now+3 || wrong "the new end is refused"
 await_end "$j" 50
 expect "TIMEOUT TimeLimit 0:15" "$(job_state "$j") $(shown job "$j" Reason) $(shown job "$j" ExitCode)"
 expect steps617 "$(head -1 out)" SLURM_JOB_RESERVATION

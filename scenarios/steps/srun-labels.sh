@@ -7,8 +7,9 @@ start_site steps
 expect "0: a~0: b~1: a~1: b~" "$(srun -Q -w n1 -n2 -l bash -c 'echo a; echo b' | sort | tr '\n' '~')" "two tasks"
 expect " 0: x~ 9: x~10: x~" "$(srun -Q -N2 -n11 -l bash -c 'case $SLURM_PROCID in 0|9|10) echo x;; esac' | sort -t: -k1,1n | tr '\n' '~')" "eleven"
 expect "0: e" "$(srun -Q -w n1 -n1 -l bash -c 'echo e >&2' 2>&1 >/dev/null)" "stderr"
-srun -Q -w n1 -u bash -c 'printf part; sleep 6; echo' >out &
-eventually 5 eval '[ "$(cat out)" = part ]' || fail "part of a line at once with -u" "$(cat out)"
+srun -Q -w n1 -u bash -c 'printf part; until [ -e seen ]; do sleep 0.1; done; echo' >out &
+eventually 15 eval '[ "$(cat out)" = part ]' || fail "part of a line at once with -u" "$(cat out)"
+touch seen
 wait
 
 # With -u only standard output is a terminal, and it changes no byte.
@@ -35,5 +36,5 @@ ln -s /dev/full full.0
 must srun -Q -w n1 -n1 -l -o full.%t seq 100000
 expect "0: slurmstepd-n1: error: labelled output is lost: cannot write its file: No space left on device" "$ERR"
 run srun -Q -w n1 -n1 -l -o ended.%t bash -c 'scancel $SLURM_JOB_ID; sleep 600'
-expect_match "0: .* CANCELLED AT .*" "$(cat ended.0)" "a line of the supervisor"
+await 15 "0: * CANCELLED AT *" cat ended.0
 [[ $ERR != *labelled* ]] || wrong "complete output is reported as lost"

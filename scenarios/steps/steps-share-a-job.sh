@@ -11,7 +11,8 @@ w='touch $0.up; until [ -e stop ]; do sleep 0.1; done'
 srun -Q -n1 --exact bash -c "$w" a & srun -Q -n1 --exact bash -c "$w" b &
 until [ -e a.up ] && [ -e b.up ]; do sleep 0.1; done
 squeue -h -s -j $SLURM_JOB_ID -o '%i' | sort >steps
-srun -v -n1 --exact touch c.up 2>err & sleep 3; ls ./*.up | wc -l >n
+srun -v -n1 --exact touch c.up 2>err & sleep 3
+until grep -q 'temporarily disabled' err || [ -e c.up ]; do sleep 0.1; done; ls ./*.up | wc -l >n
 srun -Q -n1 --overlap --mem=0 touch d.up; ls ./*.up | wc -l >>n
 touch stop; wait; [ -e c.up ] && echo ran >>n
 X
