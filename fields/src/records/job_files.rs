@@ -29,10 +29,10 @@ impl Job {
     }
 
     pub(super) fn expanded_file(&self, stream: Stream) -> Value<'static> {
-        self.expanded_name(stream).map_or(Value::Absent, made)
+        self.expanded_name(stream, &self.spec.name).map_or(Value::Absent, made)
     }
 
-    /// The file of a batch job's output. For the tasks of an array that wait, it keeps its patterns.
+    /// The file that a batch job has opened for its output, or will open. For the tasks of an array that wait, it keeps its patterns.
     pub fn output_path(&self) -> Option<String> {
         self.path_of(Stream::Out)
     }
@@ -44,7 +44,7 @@ impl Job {
 
     fn path_of(&self, stream: Stream) -> Option<String> {
         if self.row.array_job_id == 0 || self.row.array_task.is_some() {
-            return self.expanded_name(stream);
+            return self.expanded_name(stream, self.name_at_start());
         }
         self.pattern_of(stream)
     }
@@ -67,17 +67,24 @@ impl Job {
         let named =
             [Stream::Err, Stream::In].into_iter().filter(|stream| !self.given_and_default(*stream).0.is_empty());
         let mut paths: Vec<String> =
-            std::iter::once(Stream::Out).chain(named).filter_map(|stream| self.expanded_name(stream)).collect();
+            std::iter::once(Stream::Out).chain(named).filter_map(|stream| self.path_of(stream)).collect();
         paths.dedup();
         paths
     }
 
-    fn expanded_name(&self, stream: Stream) -> Option<String> {
+    /// As in Slurm, `StdOut` follows a new name, although the file does not.
+    fn name_at_start(&self) -> &str {
+        let attempt = if self.is_requeued_run() { self.attempt() } else { self.shown_attempt() };
+        attempt.and_then(|it| it.name_at_start.as_deref()).unwrap_or(&self.spec.name)
+    }
+
+    fn expanded_name(&self, stream: Stream, job_name: &str) -> Option<String> {
         let name = match self.given_and_default(stream) {
             ("", "") => return None,
             ("", name) | (name, _) => name,
         };
-        Some(pattern::show(name, &self.spec.exec.work_dir, &self.for_patterns(), &self.info.batch_host))
+        let job = PatternJob { name: job_name, ..self.for_patterns() };
+        Some(pattern::show(name, &self.spec.exec.work_dir, &job, &self.info.batch_host))
     }
 
     pub(super) fn for_patterns(&self) -> PatternJob<'_> {

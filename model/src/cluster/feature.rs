@@ -189,6 +189,7 @@ features! {
     SubstitutesInBlocks = 12, "A reservation replaces a node by one of its own blocks first.";
     MoveInStages = 12, "Until the last import, Slurm keeps a range of job ids, and the nodes that have not joined.";
     IdleTimeOfHolders = 12, "Idle time of a reservation is charged to the members of its groups, and no longer to `root` if it has no holders.";
+    NameAtStart = 12, "A batch job that is renamed while it runs records the name with which its files were opened.";
     TestJobs = 12, "The jobs of `muster doctor --deep` preempt no other job, share no core, and do not count for `muster_suspect_nodes`.";
 }
 

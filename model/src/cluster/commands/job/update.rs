@@ -5,8 +5,8 @@ use std::sync::Arc;
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{
-    Answer, Defaults, HoldKind, JobField, JobRow, JobSpec, JobTarget, Origin, Timing, UpdateJob, command::Body,
-    dependency_term,
+    Answer, Defaults, HoldKind, JobField, JobKind, JobRow, JobSpec, JobTarget, Origin, Timing, UpdateJob,
+    command::Body, dependency_term,
 };
 
 use super::alternatives::forget_lists;
@@ -274,7 +274,14 @@ impl Cluster {
         spec.dependency = spec.dependency.filter(|dependency| !dependency.terms.is_empty());
         let (waits, now) = (spec.dependency.is_some(), self.now_ms());
         let is_timed_anew = changes.has(JobField::Begin) || changes.has(JobField::Dependency);
+        let is_renamed = self.has(Feature::NameAtStart) && job.kind() == JobKind::Batch && spec.name != job.spec().name;
         self.edit_job_and_spec(sluid, |row, interned| {
+            if is_renamed
+                && let Some(attempt) = row.attempts.last_mut()
+                && attempt.start_ms != 0
+            {
+                attempt.name_at_start.get_or_insert_with(|| interned.name.clone());
+            }
             row.array_limit = changes.array_throttle().unwrap_or(row.array_limit);
             if is_timed_anew && row.state == JobState::Pending.code() && row.hold() == HoldKind::None {
                 row.eligible_ms = if waits { 0 } else { now.max(spec.timing.begin_ms) };
