@@ -190,6 +190,7 @@ features! {
     MoveInStages = 12, "Until the last import, Slurm keeps a range of job ids, and the nodes that have not joined.";
     IdleTimeOfHolders = 12, "Idle time of a reservation is charged to the members of its groups, and no longer to `root` if it has no holders.";
     NameAtStart = 12, "A batch job that is renamed while it runs records the name with which its files were opened.";
+    ShortListsInHistory = 12, "The history keeps the arguments and node lists of a batch job, if they have at most 1 KiB together.";
     TestJobs = 12, "The jobs of `muster doctor --deep` preempt no other job, share no core, and do not count for `muster_suspect_nodes`.";
 }
 

@@ -185,7 +185,8 @@ impl Cluster {
         let kept = self.kept_blobs(job.spec());
         let (owner, now) = (job.spec().identity.uid, self.now_ms());
         kept.iter().flatten().for_each(|reference| self.blobs.keep(owner, reference, now, &mut self.changed));
-        history_rows_naming(row, attempt, kept).into_iter().for_each(|row| self.changed.write_to_disk(row));
+        let rows = history_rows_naming(row, attempt, kept, self.has(Feature::ShortListsInHistory));
+        rows.into_iter().for_each(|row| self.changed.write_to_disk(row));
     }
 
     /// Tells those who wait for the end of a job, if it is over.

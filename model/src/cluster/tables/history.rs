@@ -9,7 +9,7 @@
 //! `sacct -S -E` needs the runs that ended after the period began, and were submitted before it ended. Runs in the same
 //! class had a similar lifetime and are stored together, so runs that ended long after the period are not read.
 
-use muster_proto::durable::{ArraySpec, BlobRef, Exec, Identity, JobRow, JobSpec, Request};
+use muster_proto::durable::{ArraySpec, BlobRef, Exec, Identity, JobKind, JobRow, JobSpec, Request};
 use prost::Message;
 
 use crate::cluster::tables::changes::{Row, Table};
@@ -111,6 +111,9 @@ pub fn index_keys(job: &JobRow, key: &[u8]) -> Vec<Vec<u8>> {
 /// Longest comment in the history, bytes.
 pub(crate) const NOTE_BYTES_MAX: usize = 1_024;
 
+/// The arguments and node lists of a batch job in the history, together. They let its user submit it again.
+const LISTS_BYTES_MAX: usize = 1_024;
+
 /// The parts of a request that `sacct` shows. Arguments, node lists and similar fields could fill the controllers'
 /// disks, as a user may submit and cancel thousands of jobs an hour.
 pub(super) fn remembered(mut spec: JobSpec) -> JobSpec {
@@ -130,9 +133,24 @@ pub(super) fn remembered(mut spec: JobSpec) -> JobSpec {
     }
 }
 
+/// Like [`remembered`], but a batch job keeps its arguments and node lists if they are short.
+fn remembered_with_lists(mut spec: JobSpec) -> JobSpec {
+    let args = std::mem::take(&mut spec.exec.args);
+    let required = std::mem::take(&mut spec.request.required_nodes);
+    let excluded = std::mem::take(&mut spec.request.excluded_nodes);
+    let bytes: usize = args.iter().chain([&required, &excluded]).map(|text| text.len() + 1).sum();
+    let mut spec = remembered(spec);
+    if spec.kind() == JobKind::Batch && bytes <= LISTS_BYTES_MAX {
+        spec.exec.args = args;
+        spec.request.required_nodes = required;
+        spec.request.excluded_nodes = excluded;
+    }
+    spec
+}
+
 /// The rows for a run that is over. `attempt` distinguishes the runs of a job.
 pub fn history_rows(job: JobRow, attempt: u32) -> Vec<Row> {
-    history_rows_naming(job, attempt, [None, None])
+    history_rows_naming(job, attempt, [None, None], false)
 }
 
 /// The same for a run whose script or environment is kept.
@@ -140,9 +158,10 @@ pub(crate) fn history_rows_naming(
     mut job: JobRow,
     attempt: u32,
     [script, environment]: [Option<BlobRef>; 2],
+    keeps_lists: bool,
 ) -> Vec<Row> {
     job.spec = job.spec.map(|spec| {
-        let mut spec = remembered(*spec);
+        let mut spec = if keeps_lists { remembered_with_lists(*spec) } else { remembered(*spec) };
         (spec.script, spec.exec.environment) = (script, environment);
         Box::new(spec)
     });
@@ -182,13 +201,15 @@ mod tests {
     fn the_history_of_a_job_is_small_whatever_its_user_wrote() {
         let spec = JobSpec {
             name: "big".to_owned(),
+            kind: JobKind::Batch.into(),
             comment: "c".repeat(30_000),
             dependency_text: "afterok:1:".repeat(10_000),
             request: Request { excluded_nodes: "n1,".repeat(20_000), ..Request::default() },
             exec: Exec { args: vec!["x".repeat(100_000)], ..Exec::default() },
             ..JobSpec::default()
         };
-        let rows = history_rows(JobRow { job_id: 1, spec: Some(Box::new(spec)), ..JobRow::default() }, 1);
+        let job = JobRow { job_id: 1, spec: Some(Box::new(spec)), ..JobRow::default() };
+        let rows = history_rows_naming(job, 1, [None, None], true);
         let bytes: usize = rows.iter().map(|row| row.key.len() + row.value.as_ref().map_or(0, Vec::len)).sum();
         assert!(bytes < 2_000, "{bytes} bytes");
     }
