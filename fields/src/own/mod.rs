@@ -19,6 +19,7 @@ mod measured;
 mod mentions;
 mod node_faults;
 mod outage;
+mod output_file;
 mod status;
 #[cfg(test)]
 mod testing;
@@ -42,6 +43,7 @@ pub use limits::{LimitSources, UserLimit};
 pub use mentions::Mentions;
 pub use node_faults::NodeFaults;
 pub use outage::fate_of_running_jobs;
+pub use output_file::OutputFile;
 pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, remarks, tell_problems};
 pub use topology::{Topology, nodes_below, topologies_in_force};
 pub use waste::{Waste, WasteRow};

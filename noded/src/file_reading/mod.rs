@@ -8,6 +8,7 @@
 
 mod read;
 mod readers;
+mod search;
 
 pub use read::read_as_user;
 pub(crate) use readers::{Readers, not_read};

@@ -6,6 +6,7 @@ use std::fs::{self, OpenOptions};
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::os::unix::fs::OpenOptionsExt;
 use std::process::ExitCode;
+use std::time::UNIX_EPOCH;
 
 use muster_proto::wire::{FilePart, ReadFilePart};
 use nix::errno::Errno;
@@ -13,6 +14,7 @@ use nix::libc;
 use prost::Message;
 
 use super::not_read;
+use super::search::search;
 use crate::job_user::JobUser;
 
 /// One part of a job's output that a node sends. It bounds the memory of a reader, and of the controller that waits for it.
@@ -43,12 +45,16 @@ fn read() -> io::Result<FilePart> {
     let metadata = file.metadata()?;
     require_regular(&metadata)?;
     let size = metadata.len();
+    if !request.search.is_empty() {
+        return search(&mut file, size, request.offset.unwrap_or(0), &request.search);
+    }
+    let modified_ms = metadata.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis() as u64;
     let length = u64::from(request.length.min(PART_BYTES_MAX));
     let offset = request.offset.unwrap_or(size.saturating_sub(length)).min(size);
     file.seek(SeekFrom::Start(offset))?;
     let mut data = Vec::new();
     file.take(length.min(size - offset)).read_to_end(&mut data)?;
-    Ok(FilePart { data: data.into(), offset, size, error: String::new() })
+    Ok(FilePart { data: data.into(), offset, size, modified_ms, ..FilePart::default() })
 }
 
 fn require_regular(metadata: &fs::Metadata) -> io::Result<()> {

@@ -1,17 +1,19 @@
 //! The output and the script of a job, as text.
 
+use base64::prelude::{BASE64_STANDARD, Engine};
 use muster_dialect::errno;
 use muster_fields::Problem;
+use muster_fields::own::OutputFile;
 use muster_fields::records::Job;
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::read_script::Stored;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
-use muster_proto::wire::{FilePart, JobNodes, ReadFilePart, ReadScript};
+use muster_proto::wire::{FilePart, JobNodes, ListHistory, ReadFilePart, ReadScript};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::jobs::records;
+use super::jobs::{records, with_all};
 use crate::api::ApiServer;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, problem_of};
@@ -19,6 +21,8 @@ use crate::rest::query::{number, wrong};
 
 /// A part of the output without `length`.
 const PART_BYTES: u32 = 64 * 1_024;
+/// The text that a job's output is searched for. A node compares it at each byte.
+const SEARCH_BYTES_MAX: usize = 256;
 
 /// A part of a job's output. A node reads it with the rights of the caller.
 #[derive(Serialize, JsonSchema)]
@@ -28,7 +32,9 @@ pub(super) struct Output {
     node: String,
     /// Why the file could not be read. Null: it was read.
     problem: Option<String>,
-    /// Bytes that are not UTF-8 are replaced.
+    /// With `remark=true`: why the text may not be that of this job.
+    remark: Option<String>,
+    /// Bytes that are not UTF-8 are replaced, unless `base64=true` is given.
     text: String,
     /// The first byte of `text` in the file.
     offset: u64,
@@ -36,6 +42,16 @@ pub(super) struct Output {
     end: u64,
     /// The length of the file.
     size: u64,
+    /// With `search`: the lines that have the text, up to the byte `end`.
+    matches: Vec<OutputLine>,
+}
+
+/// A line of a job's output, or a piece of a long one.
+#[derive(Serialize, JsonSchema)]
+struct OutputLine {
+    /// Its first byte in the file.
+    offset: u64,
+    text: String,
 }
 
 /// The script of a batch job.
@@ -50,30 +66,58 @@ pub(super) struct JobScript {
 pub(super) async fn output(call: &mut RestCall) -> Result<Answer, Problem> {
     let offset = number(call, "start")?;
     let length = number(call, "length")?.unwrap_or(PART_BYTES);
+    let search = call.whole_parameters("search").last().unwrap_or_default().to_owned();
+    if search.len() > SEARCH_BYTES_MAX {
+        return Err(wrong("search", format!("Expected at most {SEARCH_BYTES_MAX} bytes")));
+    }
+    let is_search = !search.is_empty();
+    let file = output_file(call).await?;
+    let path = file.path.clone();
+    let request = ReadFilePart { path: path.clone(), offset, length, search, ..Default::default() };
+    let (node, mut part) = read(call, &file.run, request).await?;
+    if is_search && part.error.is_empty() && part.searched_to.is_none() {
+        "this node can search only after its upgrade".clone_into(&mut part.error);
+    }
+    let has_remark = call.flag("remark")? && part.modified_ms != 0;
+    let remark = if has_remark { remark(call, file, part.modified_ms).await? } else { None };
+    let (text, range) = if call.flag("base64")? {
+        (BASE64_STANDARD.encode(&part.data), 0..part.data.len())
+    } else {
+        let whole = whole_characters(&part);
+        (String::from_utf8_lossy(&part.data[whole.clone()]).into_owned(), whole)
+    };
+    Ok(Answer::own(&Output {
+        path,
+        node,
+        remark,
+        text,
+        offset: part.offset + range.start as u64,
+        end: part.searched_to.unwrap_or(part.offset + range.end as u64),
+        size: part.size,
+        matches: part.matches.into_iter().map(|(offset, text)| OutputLine { offset, text }).collect(),
+        problem: (!part.error.is_empty()).then_some(part.error),
+    }))
+}
+
+async fn output_file(call: &RestCall) -> Result<OutputFile, Problem> {
     let records = records(call).await?;
-    let job = records.first();
-    let path = match call.whole_parameters("stream").last() {
-        None | Some("output") => job.output_path(),
-        Some("error") => job.error_path().or_else(|| job.output_path()),
+    let is_errors = match call.whole_parameters("stream").last() {
+        None | Some("output") => false,
+        Some("error") => true,
         Some(_) => return Err(wrong("stream", "Expected output or error")),
     };
     let no_output = |why: &str| Problem::new(errno::ESLURM_DISABLED, why, "#/job_id/");
     if records.is_group() && records.is_array() {
         return Err(no_output("Each task of an array has its own output. Name one, such as 12_3"));
     }
-    let path = path.ok_or_else(|| no_output("Only a batch job has an output file"))?;
-    let (node, part) =
-        read(call, job, ReadFilePart { path: path.clone(), offset, length, ..Default::default() }).await?;
-    let whole = whole_characters(&part);
-    Ok(Answer::own(&Output {
-        path,
-        node,
-        text: String::from_utf8_lossy(&part.data[whole.clone()]).into_owned(),
-        offset: part.offset + whole.start as u64,
-        end: part.offset + whole.end as u64,
-        size: part.size,
-        problem: (!part.error.is_empty()).then_some(part.error),
-    }))
+    OutputFile::of(&records, is_errors).ok_or_else(|| no_output("Only a batch job has an output file"))
+}
+
+async fn remark(call: &RestCall, file: OutputFile, modified_ms: u64) -> Result<Option<String>, Problem> {
+    let Some(question) = file.question(modified_ms) else { return Ok(file.remark(modified_ms, std::iter::empty())) };
+    let question = Body::ListHistory(ListHistory { packed: true, ..question });
+    let jobs = call.ask_for_jobs(question, "Unable to query jobs").await?;
+    call.in_background(move || with_all(&jobs, |jobs| file.remark(modified_ms, jobs))).await?
 }
 
 pub(super) async fn script(call: &mut RestCall) -> Result<Answer, Problem> {

@@ -29,6 +29,9 @@ operation!(GET "muster/job/{job_id}/output" job_files::output, "Read a part of t
         ("stream", "output, which is the default, or error."),
         ("start", "The first byte. Without it: the end of the file."),
         ("length", "Bytes: 65,536 by default, and never more than 262,144."),
+        ("base64", "true: text has the exact bytes, in base64."),
+        ("remark", "true: say if the file has changed since the job's end, or if another job has opened it."),
+        ("search", "List up to 100 lines with this text, from start or from the beginning. Repeat until end is size."),
     ])
     .own_answer::<job_files::Output>(),
 operation!(GET "muster/job/{job_id}/script" job_files::script, "Read the script of a job").own_answer::<job_files::JobScript>(),
