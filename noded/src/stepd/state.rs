@@ -84,6 +84,8 @@ pub(crate) struct StepState {
     pub(crate) is_ending: Cell<bool>,
     /// Whether the step counts as out of memory.
     pub(crate) reached_limit: Cell<Option<MemoryLimit>>,
+    /// The most that the job has had in cached files at a sample.
+    pub(super) largest_cache_bytes: Cell<u64>,
     /// The memory of the job after `scontrol update` has lowered it; `u64::MAX`: it has not.
     pub(crate) lowered_limit_bytes: Cell<u64>,
     /// Keeps the processes stopped while the step is suspended.
@@ -139,6 +141,7 @@ impl StepState {
             waiting_notices: RefCell::default(),
             is_ending: Cell::new(false),
             reached_limit: Cell::new(None),
+            largest_cache_bytes: Cell::new(0),
             lowered_limit_bytes: Cell::new(u64::MAX),
             stopper: RefCell::default(),
             is_frozen: Cell::new(false),

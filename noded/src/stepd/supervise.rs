@@ -63,7 +63,7 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
     state.plugins.finish();
     let void = record.void || state.is_ended_by_lease.get() || state.is_shutting_down();
     let record =
-        StepExit { empty: !state.reap(), void, killed_ms: state.killed_ms(), usage: usage::so_far(state), ..record };
+        StepExit { empty: !state.reap(), void, killed_ms: state.killed_ms(), usage: usage::at_end(state), ..record };
     let has_several_tasks = state.launch.spec().is_some_and(|spec| spec.ntasks > 1);
     let first_failure = state.tasks.first_failure().filter(|_| has_several_tasks).map(Box::new);
     let record = StepExit { error: late_kill(state).unwrap_or(record.error), first_failure, ..record };

@@ -138,6 +138,20 @@ impl Tasks {
         sums.iter().map(Consumption::resident_bytes).sum::<u64>() + stray_bytes
     }
 
+    /// The sum of the peaks that are known.
+    pub(super) fn resident_bytes(&self) -> u64 {
+        self.0.borrow().iter().map(|task| task.used.resident_bytes()).sum()
+    }
+
+    /// Takes in the kernel's peak of each task, of which up to `cache_bytes` were cached files.
+    pub(super) fn raise_to_peaks(&self, cgroups: &Cgroups, cache_bytes: u64) {
+        for task in self.0.borrow_mut().iter_mut() {
+            let Some(peak_bytes) = cgroups.task_peak_bytes(task.local) else { continue };
+            let bytes = peak_bytes.saturating_sub(cache_bytes).max(task.used.resident_bytes());
+            task.used.replace([(Kind::ResidentBytes, bytes)]);
+        }
+    }
+
     /// What all tasks have used so far. `node`: the position of this node in the step.
     pub(super) fn measures(&self, node: u32) -> Vec<Measure> {
         let mut sums = Vec::new();

@@ -2,7 +2,7 @@
 
 use std::rc::Rc;
 
-use muster_proto::durable::Usage;
+use muster_proto::durable::{JobMemory, Usage};
 use muster_proto::measures::cpu_ms;
 use tokio::time::{Duration, sleep};
 
@@ -12,6 +12,8 @@ use crate::step_protocol::messages::{Pids, StepLoad};
 
 /// The pause before the first sample. It doubles up to `JobAcctGatherFrequency`, so that short steps have samples too.
 const FIRST_PAUSE: Duration = Duration::from_millis(250);
+/// The peak of each task is read only if the job has had so much more than the samples show. Short steps save the reads.
+const MISSED_BYTES_MIN: u64 = 16 << 20;
 
 /// Takes samples from the start of the tasks until none lives.
 pub(super) async fn sample_loop(state: Rc<StepState>) {
@@ -29,6 +31,7 @@ fn sample(state: &Rc<StepState>) -> u64 {
     let members = own_step::members();
     let resident_bytes = state.tasks.sample(&members, &state.memory_meter, state.launch.cgroups());
     state.enforce_memory(resident_bytes, &members);
+    sample_cache(state);
     resident_bytes
 }
 
@@ -40,8 +43,32 @@ pub(super) fn measured_now(state: &Rc<StepState>) -> Pids {
     Pids { measures: usage.measures, load: Some(load), ..Pids::default() }
 }
 
+/// What the step has used on this node, with the kernel's peak of memory. Its cgroups must still exist.
+pub(super) fn at_end(state: &StepState) -> Usage {
+    let Some(cgroups) = state.launch.cgroups() else { return so_far(state) };
+    let Some(peak_bytes) = cgroups.job_peak_bytes() else { return so_far(state) };
+    sample_cache(state);
+    let cache_bytes = state.largest_cache_bytes.get();
+    let uncached_bytes = peak_bytes.saturating_sub(cache_bytes);
+    let has_missed_peak = uncached_bytes >= state.tasks.resident_bytes() + MISSED_BYTES_MIN;
+    if has_missed_peak && state.memory_meter.measures_resident_set() {
+        state.tasks.raise_to_peaks(cgroups, cache_bytes);
+    }
+    let mib = |bytes: u64| u32::try_from(bytes.div_ceil(1 << 20)).unwrap_or(u32::MAX);
+    let uncached_mib = mib(uncached_bytes);
+    let memory = JobMemory { nodes: 1, peak_mib: mib(peak_bytes), uncached_mib, total_uncached_mib: uncached_mib };
+    Usage { job_memory: Some(memory), ..so_far(state) }
+}
+
+/// A file that the job deletes leaves the cache, but stays in the kernel's peak.
+fn sample_cache(state: &StepState) {
+    if let Some(bytes) = state.launch.cgroups().and_then(|cgroups| cgroups.job_cache_bytes()) {
+        state.largest_cache_bytes.set(bytes.max(state.largest_cache_bytes.get()));
+    }
+}
+
 /// What the step has used on this node. Tasks that still run count as of their last sample.
-pub(super) fn so_far(state: &StepState) -> Usage {
+fn so_far(state: &StepState) -> Usage {
     let position = state.launch.order.as_ref().map_or(0, |order| order.step_position);
     let times = state.launch.cgroups().and_then(|cgroups| cgroups.usage()).unwrap_or_else(own_step::usage);
     let reached = state.reached_limit.get();

@@ -47,6 +47,9 @@ impl Cgroups {
         let (cpu, memory) = (self.with(CPUACCT)?, self.with(MEMORY)?);
         let used = times(cpu, &self.of_task(cpu, local));
         let stat = read(&self.of_task(memory, local), "memory.stat");
+        if stat.is_empty() {
+            return None;
+        }
         let keys = match memory.is_unified {
             true => ["anon", "shmem", "pgmajfault"],
             false => ["total_rss", "total_shmem", "total_pgmajfault"],

@@ -29,7 +29,7 @@ impl HookGroups {
         for hierarchy in &mut cgroups.hierarchies {
             hierarchy.controllers = vec![FREEZER.to_owned()];
         }
-        if let Some(step) = cgroups.groups.iter().rposition(|group| group.name.starts_with("step_")) {
+        if let Some(step) = cgroups.step_depth() {
             cgroups.groups.truncate(step);
         }
         cgroups.groups.push(Group { name: "epilog".to_owned(), ..Group::default() });

@@ -20,6 +20,7 @@ pub(crate) mod hook;
 pub(super) mod layout;
 mod limits;
 pub(super) mod mounts;
+mod peak;
 pub(super) mod scopes;
 pub(crate) mod service;
 mod step;

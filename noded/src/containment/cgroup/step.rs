@@ -23,6 +23,11 @@ impl Cgroups {
         [&hierarchy.base].into_iter().chain(self.groups.iter().map(|group| &group.name)).collect()
     }
 
+    /// The number of groups above those of the step. The last of them is that of the job.
+    pub(super) fn step_depth(&self) -> Option<usize> {
+        self.groups.iter().rposition(|group| group.name.starts_with("step_"))
+    }
+
     /// A task has a group of its own where something is counted or denied, and in version 2, where only leaves have
     /// processes.
     pub(super) fn of_task(&self, hierarchy: &Hierarchy, local: usize) -> PathBuf {
