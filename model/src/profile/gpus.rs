@@ -28,6 +28,9 @@ pub(super) fn record(
             sum.gpu_measured_ms += length_ms;
             sum.gpu_busy_ms += busy_ms;
         }
+        if let Some((before_mib, now_mib)) = recording.peak_mem_mib.zip(load.mem_mib) {
+            recording.has_changed_memory |= before_mib != now_mib;
+        }
         recording.mem_mib = load.mem_mib;
         recording.peak_mem_mib = recording.peak_mem_mib.max(load.mem_mib);
         if let Some(mem_mib) = load.mem_mib {

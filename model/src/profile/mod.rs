@@ -5,6 +5,7 @@
 
 mod activity;
 mod gpus;
+mod idle_parts;
 mod recorder;
 mod sample;
 #[cfg(test)]

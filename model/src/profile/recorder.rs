@@ -6,7 +6,7 @@ use muster_proto::durable::{Measure, Profile, ProfileInterval, Recording, Usage}
 use muster_proto::measures::cpu_ms;
 use muster_proto::wire::{AttemptGpus, QuietTime};
 
-use super::{Sample, SampledAttempt, activity, gpus};
+use super::{Sample, SampledAttempt, activity, gpus, idle_parts};
 use crate::agent::{AttemptKey, StepKey};
 
 /// The shortest pause between two samples. A shorter job costs no sample, and has no profile.
@@ -75,17 +75,17 @@ impl Recorder {
     }
 
     /// Ends the recording of an attempt. `None`: it has had no sample.
-    pub fn finish(&mut self, key: AttemptKey) -> Option<Profile> {
+    pub fn finish(&mut self, key: AttemptKey, node_name: &str) -> Option<Profile> {
         let mut recording = self.0.remove(&key)?;
         let end_ms = recording.step_ended_ms;
         count_processor_time(&mut recording, end_ms);
-        recording.profile
+        idle_parts::profile(&recording, node_name)
     }
 
     /// The profile of an attempt up to its last sample.
     #[must_use]
-    pub fn profile(&self, key: AttemptKey) -> Option<Profile> {
-        self.0.get(&key)?.profile.clone()
+    pub fn profile(&self, key: AttemptKey, node_name: &str) -> Option<Profile> {
+        idle_parts::profile(self.0.get(&key)?, node_name)
     }
 
     /// The use of a step's GPUs until now. `others` are its other measures on this node.
@@ -157,9 +157,6 @@ fn add_gpus(recording: &mut Recording, attempt: &SampledAttempt, sample: &Sample
     let Some(profile) = &mut recording.profile else { return };
     let age_ms = sample.now_ms - recording.began_ms;
     profile.add_sample(age_ms - length_ms..age_ms, &sum);
-    let measured = recording.gpus.values().filter(|it| it.measured_ms != 0);
-    profile.gpus = measured.clone().count() as u32;
-    profile.idle_gpus = measured.filter(|it| it.busy_ms == 0).count() as u32;
     profile.peak_gpu_mem_mib = recording.gpus.values().filter_map(|it| it.peak_mem_mib).max().unwrap_or(0);
     let capacities = attempt.gpus.iter().filter_map(|index| sample.gpus.get(index)?.capacity_mib);
     profile.gpu_capacity_mib = capacities.fold(profile.gpu_capacity_mib, u64::max);

@@ -43,7 +43,7 @@ fn processor_time_is_counted_once_through_a_silent_step_a_restart_and_the_end() 
         usage.gpu_measures,
         [of_task(Kind::GpuPercent, 60, 0, 0), of_task(Kind::GpuMemoryBytes, 2_000 << 20, 0, 0)]
     );
-    let profile = recorder.finish(KEY).unwrap();
+    let profile = recorder.finish(KEY, "n1").unwrap();
     let total = profile.total();
     assert_eq!((total.measured_ms, total.cpu_ms, total.mem_mib), (35_000, 70_000, 300));
     assert_eq!((total.gpu_measured_ms, total.gpu_busy_ms), (60_000, 18_000));
@@ -54,7 +54,7 @@ fn processor_time_is_counted_once_through_a_silent_step_a_restart_and_the_end() 
 fn a_gpu_without_a_counter_is_neither_measured_nor_idle() {
     let mut recorder = Recorder::default();
     sample(&mut recorder, 10, Some(0), [None, None]);
-    let profile = recorder.profile(KEY).unwrap();
+    let profile = recorder.profile(KEY, "n1").unwrap();
     assert_eq!((profile.gpus, profile.idle_gpus, profile.total().gpu_measured_ms), (0, 0, 0));
     assert_eq!(idle_s(&recorder), 0);
 }
@@ -92,5 +92,31 @@ fn each_gpu_has_its_own_idle_time_and_an_old_or_unknown_load_is_not_reported() {
 fn a_job_of_a_second_has_no_profile() {
     let mut recorder = Recorder::default();
     assert!(!recorder.is_due(&attempt(), START_MS + 1_000, PERIOD_MS));
-    assert_eq!(recorder.finish(KEY), None);
+    assert_eq!(recorder.finish(KEY, "n1"), None);
+}
+
+/// Whether the CPUs were idle, and which GPUs.
+fn idle_parts_of(recorder: &Recorder) -> Option<(bool, Vec<u32>)> {
+    recorder.profile(KEY, "n1")?.idle_nodes.pop().map(|node| (node.has_idle_cpus, node.gpus))
+}
+
+#[test]
+fn a_gpu_whose_memory_changes_has_worked() {
+    let mut recorder = Recorder::default();
+    sample(&mut recorder, 10, Some(0), [Some(0), Some(0)]);
+    assert_eq!(idle_parts_of(&recorder), Some((true, vec![0, 1])));
+    let load = |mem_mib| GpuLoad { percent: Some(0), mem_mib: Some(mem_mib), capacity_mib: None };
+    let gpus = BTreeMap::from([(0, load(29_000)), (1, load(1_000))]);
+    let steps = BTreeMap::new();
+    recorder.add(&attempt(), &Sample { now_ms: START_MS + 20_000, period_ms: PERIOD_MS, steps: &steps, gpus: &gpus });
+    sample(&mut recorder, 30, Some(0), [Some(0), Some(0)]);
+    assert_eq!(idle_parts_of(&recorder), Some((false, vec![1])));
+}
+
+#[test]
+fn nothing_is_idle_that_was_unknown_for_most_of_the_time() {
+    let mut recorder = Recorder::default();
+    sample(&mut recorder, 10, Some(0), [Some(0), Some(0)]);
+    sample(&mut recorder, 30, None, [None, None]);
+    assert_eq!(idle_parts_of(&recorder), None);
 }

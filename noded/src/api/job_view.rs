@@ -16,7 +16,7 @@ impl NodeApi {
         if !self.is_admin(speaker.uid) && self.owner(key).is_none_or(|owner| owner.uid != speaker.uid) {
             return Err(Status::permission_denied("only the owner of a job may read its use"));
         }
-        Ok(self.recorder().profile(key).unwrap_or_default())
+        Ok(self.recorder().profile(key, &self.settings.node_name).unwrap_or_default())
     }
 
     /// The request names a user, so it must come from one who could start any job anyway.

@@ -69,7 +69,7 @@ impl Sampling {
             released.exit.iter_mut().for_each(end_step);
             if !released.kill_failed {
                 let attempt = AttemptKey { sluid: released.sluid, attempt: released.attempt };
-                released.profile = recorder.finish(attempt).map(Box::new);
+                released.profile = recorder.finish(attempt, &self.sampler.settings.node_name).map(Box::new);
             }
         }
     }
