@@ -36,11 +36,12 @@ test("an administrator drains and resumes a list of nodes", async ({ page }) => 
   sh("manage modify user bob set adminlevel=admin");
   await logIn(page, "bob", "nodes?by=table");
   await attempt(page, "Drain", { Nodes: "n9", Reason: "cables" });
-  await expectRefusal(page, "Invalid node name");
+  await expectRefusal(page, "There is no node n9");
   await act(page, "Drain", { Nodes: "n[1-2],n4", Reason: "cables" });
   await expect(row(page, "cables")).toHaveCount(2);
   await button(page, "Resume").click();
   await fill(page, { Nodes: "n[1-2],n4" });
+  await expect(page.getByLabel("cables (n1,n4)")).toBeChecked();
   await page.getByLabel("bad fan (n2)").check();
   await button(page, "Resume nodes").click();
   await eventually("sinfo -hR").toBe("");

@@ -12,7 +12,7 @@ test("a rack is drained with a preview and progress, and a broken node keeps its
   await card(page, "left").getByRole("button", { name: "Drain" }).click();
   const dialog = page.getByRole("dialog");
   await expect(dialog).toContainText(
-    new RegExp(`3 nodes. 1 job of 1 user.* ${job} \\(alice\\).*“bad fan” stays on n2`),
+    new RegExp(`3 nodes: n.1-3.. 1 job of 1 user.* ${job} \\(alice\\).*keep their reason.*bad fan \\(n2`),
   );
   await fill(page, { Reason: "cables" });
   await picture(page, "drain");
@@ -23,6 +23,7 @@ test("a rack is drained with a preview and progress, and a broken node keeps its
   sh(`scancel ${job}`);
   await expect(card(page, "Drains")).toContainText("cables No job is left.2 of 2 drained");
   await card(page, "left").getByRole("button", { name: "Resume" }).click();
+  await expect(dialog.getByLabel("cables (n1,n3)")).toBeChecked();
   await expect(dialog.getByLabel("bad fan (n2)")).not.toBeChecked();
   await dialog.getByRole("button", { name: "Resume left" }).click();
   await eventually("sinfo -hR -o '%N %E'").toBe("n2 bad fan");

@@ -1,5 +1,7 @@
 // Slurm's host lists, and grouping.
 
+export const COLLATOR = new Intl.Collator("en", { numeric: true });
+
 /** Whether a host list that a user has typed has this name. Its ranges may be of any length. */
 export function hasHost(list: string, name: string) {
   return (list.match(/(?:[^,[]|\[[^\]]*\])+/g) ?? []).some((pattern) => matchesHost(pattern, name));
@@ -18,6 +20,22 @@ function matchesHost(pattern: string, name: string): boolean {
 /** "n[01-03,7],gpu1" gives each name. Only for lists that a controller has written. */
 export function expandHosts(list: string): string[] {
   return (list.match(/(?:[^,[]|\[[^\]]*\])+/g) ?? []).flatMap(expandHost);
+}
+
+/** n1, n2, n3 and n7 give "n[1-3],n7". */
+export function foldHosts(names: string[]) {
+  const runs: { prefix: string; first: string; last: string }[] = [];
+  for (const name of [...names].sort(COLLATOR.compare)) {
+    const [, prefix = name, digits = ""] = /^(.*\D)(\d{1,9})$/.exec(name) ?? [];
+    const run = runs.at(-1);
+    const isNext =
+      run?.last && run.prefix === prefix && digits === String(+run.last + 1).padStart(run.first.length, "0");
+    if (run && isNext) run.last = digits;
+    else runs.push({ prefix, first: digits, last: digits });
+  }
+  return runs
+    .map(({ prefix, first, last }) => (first === last ? prefix + first : `${prefix}[${first}-${last}]`))
+    .join();
 }
 
 /** "08-10,3" gives 08, 09, 10 and 3. */

@@ -3,6 +3,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Column, Value } from "./column";
 import { count } from "./format";
 import { bounded, Empty } from "./layout";
+import { COLLATOR } from "./lists";
 
 /** As in style/table.css. */
 const ROW_PX = 36;
@@ -10,7 +11,6 @@ const SPARE_ROWS = 8;
 const PLAIN_ROWS_MAX = 200;
 /** Firefox cannot lay out a much higher element. */
 const SCROLL_ROWS_MAX = 400_000;
-const COLLATOR = new Intl.Collator("en", { numeric: true });
 
 export interface TableProps<T> {
   columns: Column<T>[];

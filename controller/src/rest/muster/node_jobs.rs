@@ -59,8 +59,13 @@ struct NodeEvent {
 
 pub(super) async fn holders(call: &mut RestCall) -> Result<Answer, Problem> {
     let names = call.whole_parameters("nodes").last().filter(|names| !names.is_empty());
-    let names = names.ok_or_else(|| wrong("nodes", "Expected a host list"))?.to_owned();
-    let wanted = hostlist::parse(&names).map_err(|why| wrong("nodes", why.to_string()))?;
+    let mut names = names.ok_or_else(|| wrong("nodes", "Expected a host list"))?.to_owned();
+    let mut wanted = Vec::new();
+    if names.eq_ignore_ascii_case("ALL") {
+        names.clear();
+    } else {
+        wanted = hostlist::parse(&names).map_err(|why| wrong("nodes", why.to_string()))?;
+    }
     let Reply::Nodes(list) =
         call.ask(Body::ListNodes(ListNodes { names, ..ListNodes::default() }), "Unable to query nodes").await?
     else {

@@ -5,7 +5,8 @@ import { useQuery } from "../../api/query";
 import { Action } from "../../parts/action";
 import { Field, type Values } from "../../parts/form";
 import { Loaded } from "../../parts/layout";
-import { Preview, resume, setState, takeOut } from "./service";
+import { Preview } from "./preview";
+import { type Change, changeNodes } from "./service";
 
 interface Plan {
   obstacle: string | null;
@@ -14,48 +15,52 @@ interface Plan {
 
 const Reason = () => <Field label="Reason" name="reason" required />;
 
-/** `name` is a node, or the host list of a rack. Without it, each dialog asks for a host list. */
-export function DrainActions({ name, object = name ?? "nodes" }: { name?: string; object?: string }) {
+interface NodesProps {
+  /** A node, or the host list of a rack. Without it, each dialog asks for a host list. */
+  name?: string;
+  object?: string;
+  canResume: boolean;
+}
+
+export function DrainActions({ name, object = name ?? "nodes", canResume }: NodesProps) {
   return (
     <>
-      <Action verb="Drain" object={object} run={takingOut("DRAIN", name)}>
+      <Action verb="Drain" object={object} run={changing("DRAIN", name)}>
         Running jobs continue, and no new job starts.
-        <Preview list={name} />
+        <Preview list={name} change="DRAIN" />
         <Reason />
       </Action>
-      <Action verb="Resume" object={object} run={(values) => resume(values.nodes ?? name ?? "", values)}>
-        Jobs can start again.
-        <Preview list={name} isResume />
-      </Action>
+      {canResume && (
+        <Action verb="Resume" object={object} run={changing("RESUME", name)}>
+          Jobs can start again.
+          <Preview list={name} change="RESUME" />
+        </Action>
+      )}
     </>
   );
 }
 
-export function NodeActions({ name }: { name?: string }) {
-  const object = name ?? "nodes";
-  const reboot = ({ nodes = name, reason, asap }: Values) =>
-    request("POST", muster("nodes/reboot"), { nodes, reason, asap: Boolean(asap) });
+export function NodeActions({ name, object = name ?? "nodes", canResume }: NodesProps) {
   return (
     <>
-      <DrainActions name={name} />
-      <Action verb="Reboot" object={object} run={reboot} isDangerous>
+      <DrainActions name={name} canResume={canResume} />
+      <Action verb="Reboot" object={object} run={changing("REBOOT", name)} isDangerous>
         A node reboots when its jobs have ended.
-        <Preview list={name} />
+        <Preview list={name} change="REBOOT" />
         <Reason />
         <Field label="Start no new job until then" name="asap" type="checkbox" defaultChecked />
       </Action>
-      <Action verb="Set down" object={object} run={takingOut("DOWN", name)} isDangerous>
+      <Action verb="Set down" object={object} run={changing("DOWN", name)} isDangerous>
         Running jobs end or are requeued.
-        <Preview list={name} />
+        <Preview list={name} change="DOWN" />
         <Reason />
       </Action>
     </>
   );
 }
 
-/** The reason of a single node is replaced, because that is meant. */
-function takingOut(state: "DRAIN" | "DOWN", name = "") {
-  return ({ nodes = name, reason }: Values) => (/[[,]/.test(nodes) ? takeOut : setState)(nodes, state, reason);
+function changing(change: Change, name = "") {
+  return (values: Values) => changeNodes(change, values.nodes?.trim() ?? name, values);
 }
 
 const Confirmation = ({ name }: { name: string }) => (

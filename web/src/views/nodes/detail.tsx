@@ -11,7 +11,7 @@ import { idOf, type Job, JOB_FIELDS } from "../jobs/job";
 import { ConfirmDeadAction, FenceAction, NodeActions } from "./actions";
 import { NodeEvents, NodeFaults } from "./faults";
 import { HOLDER_COLUMNS, useHolders } from "./holders";
-import { Allocation, gpuCount, type Node, NodeState } from "./node";
+import { Allocation, gpuCount, isResumable, type Node, NodeState } from "./node";
 
 interface FullNode extends Node {
   sockets: number;
@@ -58,7 +58,7 @@ export function NodeDetail({ name }: { name: string }) {
         node && (
           <>
             <Heading title={`Node ${name}`} state={<NodeState node={node} />}>
-              {may("manage_nodes") && <NodeActions name={name} />}
+              {may("manage_nodes") && <NodeActions name={name} canResume={isResumable(node)} />}
               {may("manage_cluster") && <FenceAction name={name} />}
               {may("manage_nodes") && waitsForProof && <ConfirmDeadAction name={name} />}
             </Heading>

@@ -10,7 +10,7 @@ interface Fault {
   text: string;
 }
 
-interface NodeEvent {
+export interface NodeEvent {
   start_ms: number;
   end_ms: number | null;
   state: string;

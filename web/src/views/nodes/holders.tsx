@@ -4,6 +4,7 @@ import { useQuery } from "../../api/query";
 import { type Column, MINOR, text } from "../../parts/column";
 import { plural, time } from "../../parts/format";
 import { JobLink } from "../../parts/links";
+import { foldHosts, groupBy } from "../../parts/lists";
 import { JobState } from "../jobs/job";
 
 export interface Holder {
@@ -35,6 +36,8 @@ const ENDS = {
   resume: "It is suspended",
 };
 
+export const byReason = (nodes: NamedNode[]) => groupBy(nodes, (it) => (it.reason ? [it.reason] : []));
+export const namesOf = (nodes: NamedNode[]) => foldHosts(nodes.map((it) => it.name));
 export const holdersPath = (nodes: string) => muster("nodes/jobs", { nodes });
 export const useHolders = (nodes: string) => useQuery<Holders>(nodes !== "" && holdersPath(nodes), "nodes");
 

@@ -13,7 +13,17 @@ import { link, parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
 import { DrainActions, NodeActions } from "./actions";
 import { MapLegend, NodeMap, pitchFor } from "./map";
-import { conditionOf, CONDITIONS, freeGpus, gpuCount, gpusIn, type Node, NodeState, useNodes } from "./node";
+import {
+  conditionOf,
+  CONDITIONS,
+  freeGpus,
+  gpuCount,
+  gpusIn,
+  isResumable,
+  type Node,
+  NodeState,
+  useNodes,
+} from "./node";
 import { DrainProgress } from "./progress";
 
 interface Switch {
@@ -71,10 +81,11 @@ export function Nodes() {
       matchesSearch(node.name, node.reason, node.gres, ...node.partitions, ...switchesOf(node)) ||
       hasHost(search, node.name));
   const nodes = all.filter(matches);
+  const resumable = all.filter(isResumable);
   return (
     <>
       <Heading title="Nodes">
-        {may("manage_nodes") && <NodeActions />}
+        {may("manage_nodes") && <NodeActions canResume={resumable.length > 0} />}
         <Export name="nodes" columns={COLUMNS} rows={() => nodes} />
       </Heading>
       <div class="row filters">
@@ -101,7 +112,12 @@ export function Nodes() {
               <Table columns={COLUMNS} rows={nodes} empty={NO_MATCH} />
             </Card>
           ) : (
-            <Groups nodes={nodes} by={parameter("by")} switches={topology.data?.groups} switchesOf={switchesOf} />
+            <Groups
+              nodes={nodes}
+              by={parameter("by")}
+              switches={topology.data?.groups}
+              {...{ switchesOf, resumable }}
+            />
           )
         }
       </Loaded>
@@ -129,14 +145,17 @@ function FreeGpus({ nodes }: { nodes: Node[] }) {
 
 interface GroupsProps {
   nodes: Node[];
+  /** It includes those that the filters hide. */
+  resumable: Node[];
   by: string;
   switches?: Switch[];
   switchesOf: (node: Node) => string[];
 }
 
-function Groups({ nodes, by, switches, switchesOf }: GroupsProps) {
+function Groups({ nodes, resumable, by, switches, switchesOf }: GroupsProps) {
   if (by === "switch" && !switches) return null;
   const hostLists = new Map(by === "switch" ? switches?.map((it) => [it.name, it.nodes]) : []);
+  const resumableRacks = new Set(resumable.flatMap(switchesOf));
   const groups = groupBy(nodes, (node) => {
     if (by === "state") return [capitalized(conditionOf(node).name)];
     if (by === "switch") return switchesOf(node).length ? switchesOf(node) : ["Not in the topology"];
@@ -157,7 +176,9 @@ function Groups({ nodes, by, switches, switchesOf }: GroupsProps) {
               <footer class="row">
                 <small>{bounded(hostLists.get(name))}</small>
                 <span class="row">
-                  {may("manage_nodes") && <DrainActions name={hostLists.get(name)} object={name} />}
+                  {may("manage_nodes") && (
+                    <DrainActions name={hostLists.get(name)} object={name} canResume={resumableRacks.has(name)} />
+                  )}
                 </span>
               </footer>
             )}

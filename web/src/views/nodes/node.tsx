@@ -56,6 +56,8 @@ export const CONDITIONS: Condition[] = [
 export const useNodes = () => useQuery<{ nodes: Node[] }>(slurm("nodes", { fields }), "nodes");
 export const conditionOf = ({ state }: Node) =>
   CONDITIONS.find((it) => state.some((flag) => it.flags.includes(flag))) ?? IDLE;
+export const isResumable = ({ state, reason }: Node) =>
+  reason !== "" || state.some((flag) => /^(DOWN|DRAIN|FAIL|NOT_RESPONDING|REBOOT_|POWER(ING)?_DOWN)/.test(flag));
 export const NodeState = ({ node }: { node: Node }) => (
   <Badge tone={conditionOf(node).tone} text={node.state.join(", ")} />
 );

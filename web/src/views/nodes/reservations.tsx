@@ -7,7 +7,7 @@ import { Action } from "../../parts/action";
 import { type Column, date, MINOR, text } from "../../parts/column";
 import { Field, type Values } from "../../parts/form";
 import { now } from "../../parts/format";
-import { Badge, Card, Heading, Loaded } from "../../parts/layout";
+import { Badge, bounded, Card, Heading, Loaded } from "../../parts/layout";
 import { Table } from "../../parts/table";
 
 export interface Reservation {
@@ -54,11 +54,11 @@ function State({ start_time, end_time }: Reservation) {
   return now.value < end_time ? <Badge tone="violet" text="active" /> : <Badge tone="grey" text="over" />;
 }
 
-function Delete({ name }: Reservation) {
+function Delete({ name, node_list }: Reservation) {
   const run = () => request("DELETE", slurm(["reservation", name]));
   return (
     <Action verb="Delete" object={name} run={run} isDangerous>
-      Its nodes become available to all jobs.
+      <p>Its nodes become available to all jobs: {bounded(node_list) || "it has none"}</p>
     </Action>
   );
 }
