@@ -115,7 +115,7 @@ test("a user finds a free GPU, sees the own jobs first, and cancels several", as
   for (const id of [one, `${other}_[1-5]`]) await page.getByLabel(`Select job ${id}`, { exact: true }).check();
   await picture(page, "jobs");
   killLeader();
-  await act(page, "Cancel");
+  await act(page, "Cancel 6 jobs");
   await eventually("squeue -h -o %i").toBe(foreign);
 });
 

@@ -4,15 +4,15 @@ import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { messageOf } from "../api/answer";
 import { Form, type FormProps, type Values } from "./form";
 
-/** The dialog's title is the verb and its object: "Cancel job 7". */
-type ActionProps = FormProps & { object: string };
+/** The dialog's title is the verb and its object: "Cancel job 7". The button has `label`, or else the verb. */
+type ActionProps = FormProps & { object: string; label?: string };
 
 const TOAST_MS = 8_000;
 const openAction = signal<ActionProps | null>(null);
 export const toast = signal("");
 
 export function Action(action: ActionProps) {
-  return <button onClick={() => (openAction.value = action)}>{action.verb}</button>;
+  return <button onClick={() => (openAction.value = action)}>{action.label ?? action.verb}</button>;
 }
 
 export function Overlays() {

@@ -7,7 +7,7 @@ import { Card, Heading } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
 import { parameter } from "../../parts/route";
 import { COLUMNS, END_OPTIONS, JOB_FIELDS } from "./job";
-import { CancelSelected, SELECT_COLUMN } from "./selection";
+import { SELECT_COLUMN, Selection } from "./selection";
 
 const ALL_COLUMNS = [
   SELECT_COLUMN,
@@ -47,7 +47,6 @@ export function Jobs() {
   return (
     <>
       <Heading title="Jobs">
-        <CancelSelected />
         <OwnerTabs />
         <a class="button primary blue" href="#/submit">
           Submit a job
@@ -71,6 +70,9 @@ export function Jobs() {
         ))}
       </div>
       <Card>
+        <div class="row selection">
+          <Selection path={path({ sort: "job_id" })} state={parameter("state")} />
+        </div>
         <PagedTable path={path} columns={ALL_COLUMNS} defaultOrder="-job_id" empty={empty} />
       </Card>
     </>
