@@ -34,6 +34,16 @@ impl Request {
         self.spec_cores().is_some() || self.options().thread_spec != 0
     }
 
+    /// Takes back the CPUs and memory that the rules of a partition have given.
+    pub fn restore_asked(&mut self) {
+        let Some(asked) = self.options().asked else { return };
+        self.cpus_per_task = asked.cpus_per_task;
+        self.min_cpus_per_node = asked.min_cpus_per_node;
+        self.mem_per_cpu_mib = asked.mem_per_cpu_mib;
+        self.options_mut().cpus_per_gpu = asked.cpus_per_gpu;
+        self.mem_per_gres_mib = asked.mem_per_gres_mib;
+    }
+
     /// Removes `--thread-spec` and `--core-spec=0`.
     pub fn clear_spec_options(&mut self) {
         if let Some(options) = &mut self.placement_options {

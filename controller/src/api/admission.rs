@@ -41,6 +41,11 @@ impl Call<'_> {
             // Older releases ran such a job without these options, so an upgrade must not refuse it.
             job.spec.iter_mut().chain(&mut job.components).for_each(|it| it.request.clear_spec_options());
         }
+        if !self.has(Feature::GpuOptionKept) {
+            for tuning in job.spec.iter_mut().chain(&mut job.components).filter_map(|it| it.tuning.as_mut()) {
+                tuning.names_gpus_per_node = false;
+            }
+        }
         // Commands send it unasked, so it must not need a feature level.
         task_options(job.spec.iter_mut().chain(&mut job.components)).for_each(|it| it.requested_context.clear());
         if let Err(refusal) = self.admit_buffers(&mut job).await {

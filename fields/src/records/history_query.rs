@@ -62,6 +62,7 @@ impl RunQuery {
         accounts.dedup();
         ListHistory {
             in_detail: false,
+            with_advice: false,
             targets: self.jobs.iter().map(target).collect(),
             users: self.users.clone(),
             accounts,

@@ -18,7 +18,10 @@ pub(super) const FIELDS: &[RequestField] = &[
         .parsed(|job, input| set_gpus(&mut job.request.tres_per_job, input)),
     option(ALL, Opt::long("gpus-per-node", Required).about("[type:]n", "GPUs on each node"))
         .variables(&["SBATCH_GPUS_PER_NODE", "SALLOC_GPUS_PER_NODE", "SLURM_GPUS_PER_NODE"])
-        .parsed(|job, input| set_gpus(&mut job.request.tres_per_node, input)),
+        .parsed(|job, input| {
+            job.tuning.get_or_insert_default().names_gpus_per_node = true;
+            set_gpus(&mut job.request.tres_per_node, input)
+        }),
     option(ALL, Opt::long("gpus-per-socket", Required).about("[type:]n", "GPUs on each socket"))
         .parsed(|job, input| set_gpus(&mut job.request.tres_per_socket, input)),
     option(ALL, Opt::long("gpus-per-task", Required).about("[type:]n", "GPUs for each task"))

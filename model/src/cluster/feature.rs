@@ -157,6 +157,7 @@ features! {
     TreeParameters = 12, "`TopoOptional` and `Dragonfly` act.";
     SpecResources = 12, "Jobs can have `--thread-spec`, and `--core-spec` can take the cores that a node keeps for the system.";
     BatchFeatures = 12, "`sbatch --batch` chooses the node of the script.";
+    GpuOptionKept = 12, "A job keeps whether it has `--gpus-per-node` or `--gres`, so that its advice names the same option.";
     SharingAcrossPartitions = 12, "Without preemption and gangs, jobs of different partitions with `OverSubscribe` share cores.";
     FeatureFunction = 12, "`Nodes=` of a partition or a node set may have `feature{NAME}`.";
     OomKilledSteps = 12, "A step that `srun` ends because of `--oom-kill-step` is OUT_OF_MEMORY.";

@@ -1,10 +1,12 @@
 //! What nodes could run if they were idle and up.
 
+use muster_proto::durable::{Allocation, NodeAllocation};
+
 use crate::inventory::{Inventory, InventoryPartition, NodeType};
 use crate::placement::capacity::{self, Capacity, FreeNode};
-use crate::placement::gres;
 use crate::placement::layout::Candidate;
 use crate::placement::request::ResourceRequest;
+use crate::placement::{choice, gres};
 use crate::resources::{BitSet, NodeTotal};
 
 /// Whether a node has the sockets, cores and threads of `-B`.
@@ -23,14 +25,7 @@ pub(crate) fn type_capacities(request: &ResourceRequest, inventory: &Inventory) 
             && has_shape(request, total)
             && request.uncounted_gres.iter().all(|wanted| gres::offers_uncounted(total, wanted))
             && total.tmp_disk_mib >= request.tmp_disk_mib;
-        let offer = FreeNode {
-            select: request.select,
-            total,
-            free: &total.free(),
-            cpus_left: request.cpus_per_node_max,
-            partition_cores: &BitSet::default(),
-        };
-        if serves { capacity::capacity(request, offer) } else { None }
+        if serves { with_offer(request, total, |offer| capacity::capacity(request, offer)) } else { None }
     };
     inventory.node_types.iter().map(fit_of).collect()
 }
@@ -47,4 +42,30 @@ pub(crate) fn idle_candidates(
         request.excluded.binary_search(&position).is_err().then_some((position, capacity))
     };
     partition.positions.iter().filter_map(serves).collect()
+}
+
+/// What the job would get in the partition.
+pub(crate) fn allocation(
+    request: &ResourceRequest,
+    inventory: &Inventory,
+    partition: &InventoryPartition,
+) -> Option<Allocation> {
+    let candidates = idle_candidates(request, inventory, partition, &type_capacities(request, inventory));
+    let mut nodes: Vec<NodeAllocation> = Vec::new();
+    for (position, portion) in choice::choose(request, inventory, &candidates)? {
+        let node = inventory.node(position).index;
+        let total = &inventory.node_type(position).total;
+        nodes.push(with_offer(request, total, |offer| capacity::allocate(request, offer, node, portion))?);
+    }
+    Some(Allocation { partition: partition.rules.name.clone(), nodes, ..Allocation::default() })
+}
+
+fn with_offer<T>(request: &ResourceRequest, total: &NodeTotal, work: impl FnOnce(FreeNode) -> T) -> T {
+    work(FreeNode {
+        select: request.select,
+        total,
+        free: &total.free(),
+        cpus_left: request.cpus_per_node_max,
+        partition_cores: &BitSet::default(),
+    })
 }

@@ -17,9 +17,11 @@ pub fn in_partition<'a>(
     partition: &InventoryPartition,
     inventory: &Inventory,
 ) -> Cow<'a, Request> {
-    let Some(asked) = request.options().asked else { return Cow::Borrowed(request) };
+    if request.options().asked.is_none() {
+        return Cow::Borrowed(request);
+    }
     let mut own = request.clone();
-    restore(&mut own, asked);
+    own.restore_asked();
     Cow::Owned(sized(own, partition, inventory))
 }
 
@@ -47,7 +49,8 @@ pub fn size_changed(request: &mut Request, old: &Request, partitions: &str, inve
             cpus_per_gpu: changed_or(old.cpus_per_gpu, new.cpus_per_gpu, asked.cpus_per_gpu),
             mem_per_gres_mib: changed_or(old.mem_per_gres_mib, new.mem_per_gres_mib, asked.mem_per_gres_mib),
         };
-        restore(request, own);
+        set_asked(request, Some(own));
+        request.restore_asked();
     }
     size_new(request, partitions, inventory);
 }
@@ -71,14 +74,6 @@ fn values_of(request: &Request) -> AskedResources {
         cpus_per_gpu: request.options().cpus_per_gpu,
         mem_per_gres_mib: request.mem_per_gres_mib,
     }
-}
-
-fn restore(request: &mut Request, asked: AskedResources) {
-    request.cpus_per_task = asked.cpus_per_task;
-    request.min_cpus_per_node = asked.min_cpus_per_node;
-    request.mem_per_cpu_mib = asked.mem_per_cpu_mib;
-    request.options_mut().cpus_per_gpu = asked.cpus_per_gpu;
-    request.mem_per_gres_mib = asked.mem_per_gres_mib;
 }
 
 /// Most jobs have no placement options, and their rows stay small.

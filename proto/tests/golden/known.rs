@@ -64,7 +64,7 @@ known! {
         ConfirmedAttempt FrozenAttempt LeaseTerms
         Knock Knocked QuietTime FilePart JobChange Mention ReadFilePart ReadProfile
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
-        KeySample KeyTest
+        Advice KeySample KeyTest
         JobUse LiveUse MeasureJobs NodeMeasures AttemptGpus IdleGpu IdleGpuList ListIdleGpus
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage
         ShareInfo ShareList UsageReport UsageTotal ListRecords RecordList

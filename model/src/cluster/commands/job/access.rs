@@ -105,7 +105,7 @@ impl Cluster {
     }
 
     /// Applies `EnforcePartLimits`. Without it, such a job waits.
-    fn check_limits(&self, class: &JobClass) -> Result<(), Refusal> {
+    pub(super) fn check_limits(&self, class: &JobClass) -> Result<(), Refusal> {
         let enforce = self.settings().map_or(EnforceLimits::No, |settings| settings.enforce_part_limits);
         if enforce == EnforceLimits::No {
             return Ok(());

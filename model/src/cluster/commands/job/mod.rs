@@ -24,6 +24,7 @@ mod sizing;
 pub(crate) mod submit;
 mod suspend;
 mod top;
+mod trial;
 pub(crate) mod update;
 mod update_cpus;
 mod update_fields;
