@@ -3,7 +3,7 @@ import { effect, type Signal, useSignal } from "@preact/signals";
 import { useLayoutEffect, useState } from "preact/hooks";
 import { request } from "./connection";
 import { changes, isVisible } from "./events";
-import { pauseMs } from "./pace";
+import { historyPauseMs, pauseMs } from "./pace";
 
 /** After an error, `data` is the last answer for the same path. While a new path loads, it is that of the old one. */
 export interface Query<T> {
@@ -16,6 +16,7 @@ export interface Query<T> {
 const REFRESH = {
   jobs: { counter: changes.jobs, pollMs: 10_000 },
   nodes: { counter: changes.nodes, pollMs: 10_000 },
+  history: { counter: changes.jobs, pollMs: 60_000 },
   often: { counter: changes.other, pollMs: 3_000 },
   seldom: { counter: changes.other, pollMs: 60_000 },
 };
@@ -55,7 +56,8 @@ async function queryLoop<T>(
         (error: unknown) => ({ path, error }),
       );
       publish(result);
-      await until(isUrgent, pauseMs(path, result.data, performance.now() - started));
+      const tookMs = performance.now() - started;
+      await until(isUrgent, refresh === "history" ? historyPauseMs(tookMs) : pauseMs(path, result.data, tookMs));
     }
     await until(() => isUrgent() || counter.value !== seen, pollMs);
   }

@@ -1,7 +1,8 @@
 // What an operator should look at now, the most urgent first.
+import { messageOf } from "../../api/answer";
 import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { may } from "../../api/session";
+import { may, userName } from "../../api/session";
 import { plural } from "../../parts/format";
 import { Badge, Empty, Loaded } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
@@ -12,6 +13,7 @@ import type { Fencing } from "../cluster/fences";
 import { FAILURES } from "../jobs/job";
 import { conditionOf, CONDITIONS, type Node } from "../nodes/node";
 import { type Census, inState, total } from "./census";
+import type { Ended } from "./ended";
 
 interface Finding {
   tone: Tone;
@@ -24,7 +26,7 @@ const REASONS_MAX = 3;
 /** A job with one of these reasons waits until somebody acts. */
 const STUCK = /NeverSatisfied|BadConstraints|^Invalid|^Partition(Config|\w+Limit)|HoldMaxRequeue|requeued.held/;
 
-export function Attention({ nodes, census }: { nodes?: Node[]; census?: Census }) {
+export function Attention({ nodes, census, ended }: { nodes?: Node[]; census?: Census; ended: Ended }) {
   const status = useStatus();
   const fences = useQuery<Fencing>(may("manage_cluster") && muster("fences"), "often").data?.fences ?? [];
   const findings = [
@@ -38,6 +40,7 @@ export function Attention({ nodes, census }: { nodes?: Node[]; census?: Census }
     ...lostFindings(nodes ?? []),
     ...nodeFindings(nodes ?? []),
     ...jobFindings(census ?? []),
+    ...failureFindings(ended),
   ];
   return (
     <Loaded query={status}>
@@ -52,7 +55,7 @@ export function Attention({ nodes, census }: { nodes?: Node[]; census?: Census }
             ))}
           </div>
         ) : (
-          nodes && census && <Empty>Nothing needs attention.</Empty>
+          nodes && census && ended.isLoaded && <Empty>Nothing needs attention.</Empty>
         )
       }
     </Loaded>
@@ -97,13 +100,22 @@ function nodeFindings(nodes: Node[]): Finding[] {
 
 function jobFindings(census: Census): Finding[] {
   const stuck = groupBy(inState(census, "PENDING"), ({ reason }) => (STUCK.test(reason) ? [reason] : []));
-  const findings = [...stuck].map(([reason, jobs]): Finding => ({
+  return [...stuck].map(([reason, jobs]): Finding => ({
     tone: "amber",
     kind: "stuck",
     text: `${plural(total(jobs), "job")}: ${reason}`,
     href: link("jobs", { reason }),
   }));
-  const failed = total(inState(census, ...FAILURES));
-  const href = link("jobs", { state: FAILURES.join("|") });
-  return failed ? [...findings, { tone: "grey", kind: "failed", text: plural(failed, "recent job"), href }] : findings;
+}
+
+function failureFindings({ ownFailures, allFailures, error }: Ended): Finding[] {
+  if (error) return [{ tone: "grey", kind: "unknown", text: `Failed jobs: ${messageOf(error)}`, href: "#/history" }];
+  const finding = (jobs: number, words: string, filters: Record<string, string>): Finding[] => {
+    const href = link("history", { state: FAILURES.join("|"), ...filters });
+    return jobs ? [{ tone: "grey", kind: "failed", text: `${plural(jobs, "job")} ${words}`, href }] : [];
+  };
+  return [
+    ...finding(ownFailures, "of yours in the last 24 hours", { user: userName() }),
+    ...finding(allFailures, "in the last hour", { days: "hour" }),
+  ];
 }

@@ -6,7 +6,7 @@ import { sum } from "../../parts/format";
 export type Census = { states: string[]; partitions: string[]; reason: string; count: number }[];
 
 export function useCensus(): Query<Census> {
-  const { data, error } = useQuery<Paged>(
+  const { data, ...query } = useQuery<Paged>(
     slurm("jobs", { count_by: "job_state,partition,state_reason", limit: 0 }),
     "jobs",
   );
@@ -16,7 +16,7 @@ export function useCensus(): Query<Census> {
     reason,
     count,
   }));
-  return { data: census, error };
+  return { ...query, data: census };
 }
 
 export const inState = (census: Census, ...states: string[]) =>

@@ -1,27 +1,24 @@
 // The cluster at a glance.
-import { slurm } from "../../api/paths";
-import { useQuery } from "../../api/query";
-import { userName } from "../../api/session";
 import { count, now } from "../../parts/format";
 import { Card, Heading, Loaded, Tile } from "../../parts/layout";
 import { link } from "../../parts/route";
-import { Table } from "../../parts/table";
 import { UsageChart, useUsage } from "../accounts/usage";
-import { BRIEF_COLUMNS, type Job, JOB_FIELDS } from "../jobs/job";
 import { MapLegend, NodeMap, pitchFor } from "../nodes/map";
 import { Allocation, useNodes } from "../nodes/node";
 import { Attention } from "./attention";
 import { countIn, useCensus } from "./census";
+import { useEnded } from "./ended";
+import { OwnJobs } from "./own-jobs";
 import { Partitions } from "./partitions";
 import { QueueChart, Reasons } from "./queue";
 
 const MAP_SIZE = { areaPx: 95_000, pitchMin: 5 };
-const OWN_JOBS_MAX = 5;
 
 export function Dashboard() {
   const census = useCensus();
   const nodeQuery = useNodes();
   const nodes = nodeQuery.data?.nodes;
+  const ended = useEnded(Boolean(census.path && nodeQuery.path));
   const tile = (title: string, state: string) => (
     <Tile title={title} value={count(countIn(census.data, state))} href={link("jobs", { state })} />
   );
@@ -37,7 +34,7 @@ export function Dashboard() {
         {tile("Pending jobs", "PENDING")}
         {nodes && <Allocation nodes={nodes} href="#/nodes" />}
       </div>
-      <OwnJobs user={userName()} />
+      <OwnJobs ended={ended.own} />
       <div class="columns">
         <Card title="Nodes" aside={count(nodes?.length)}>
           <Loaded query={nodeQuery}>
@@ -50,7 +47,7 @@ export function Dashboard() {
           </Loaded>
         </Card>
         <Card title="Needs attention">
-          <Attention nodes={nodes} census={census.data} />
+          <Attention ended={ended} nodes={nodes} census={census.data} />
         </Card>
         <Card title="CPUs in use, by account" aside="Last two days">
           <Loaded query={useUsage(Math.floor(now.peek() / 3600 - 48) * 3600)}>
@@ -68,17 +65,5 @@ export function Dashboard() {
         </Card>
       </div>
     </>
-  );
-}
-
-/** It is left out for a user without jobs. */
-function OwnJobs({ user }: { user: string }) {
-  const path = slurm("jobs", { filter: `user_name=${user}`, fields: JOB_FIELDS, sort: "-job_id", limit: OWN_JOBS_MAX });
-  const jobs = useQuery<{ jobs: Job[] }>(path, "jobs").data?.jobs ?? [];
-  if (!jobs.length) return null;
-  return (
-    <Card title="My newest jobs" aside={<a href={link("jobs", { user })}>All my jobs</a>}>
-      <Table columns={BRIEF_COLUMNS} rows={jobs} empty="" />
-    </Card>
   );
 }

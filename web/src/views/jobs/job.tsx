@@ -1,5 +1,5 @@
 // A job as lists show it.
-import { type Column, date, EXTRA, linked, MINOR, number, text } from "../../parts/column";
+import { date, EXTRA, linked, MINOR, number, text } from "../../parts/column";
 import { count, duration, mebibytes, minutes, now } from "../../parts/format";
 import { Badge } from "../../parts/layout";
 import { link } from "../../parts/route";
@@ -81,12 +81,3 @@ export const COLUMNS = {
   start: date<Job>("Start", (job) => job.start_time, { ...MINOR, sort: "start_time" }),
   where: text<Job>("Nodes or reason", (job) => (isIn(job, "PENDING") ? job.state_reason : job.nodes), MINOR),
 };
-export const BRIEF_COLUMNS: Column<Job>[] = [
-  COLUMNS.id,
-  COLUMNS.name,
-  COLUMNS.state,
-  COLUMNS.user,
-  COLUMNS.cpus,
-  COLUMNS.start,
-  COLUMNS.where,
-];

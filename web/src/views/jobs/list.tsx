@@ -5,8 +5,8 @@ import { EXTRA } from "../../parts/column";
 import { filtersOf, Search, Select, Tabs } from "../../parts/filters";
 import { Card, Heading } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
-import { parameter } from "../../parts/route";
-import { COLUMNS, END_OPTIONS, JOB_FIELDS } from "./job";
+import { link, parameter, route } from "../../parts/route";
+import { ACTIVE, COLUMNS, END_OPTIONS, JOB_FIELDS } from "./job";
 import { SELECT_COLUMN, Selection } from "./selection";
 
 const ALL_COLUMNS = [
@@ -43,7 +43,7 @@ export function Jobs() {
   const { id, filter: byName } = searched();
   const filter = [...filtersOf(CONDITIONS), ...byName];
   const path = (page: Parameters) => slurm(id ? ["job", id] : "jobs", { fields: JOB_FIELDS, filter, ...page });
-  const empty = filter.length || id ? "No job in the queue matches. History has older ones." : "There are no jobs.";
+  const empty = filter.length || id ? "No job in the queue matches. History has older ones." : "The queue is empty.";
   return (
     <>
       <Heading title="Jobs">
@@ -72,6 +72,11 @@ export function Jobs() {
       <Card>
         <div class="row selection">
           <Selection path={path({ sort: "job_id" })} state={parameter("state")} />
+          {!ACTIVE.includes(parameter("state")) && (
+            <a class="end" href={link("history", { ...route.value.parameters, sort: "", reason: "" })}>
+              Older jobs are in History
+            </a>
+          )}
         </div>
         <PagedTable path={path} columns={ALL_COLUMNS} defaultOrder="-job_id" empty={empty} />
       </Card>

@@ -74,7 +74,7 @@ export function NodeDetail({ name }: { name: string }) {
               <Allocation nodes={[node]} />
             </div>
             <Loaded query={placed}>{({ jobs }) => <Hardware node={node} jobs={jobs} />}</Loaded>
-            <Card title="Jobs">
+            <Card title="Jobs" aside={<a href={link("history", { node: name })}>Earlier jobs</a>}>
               <Loaded query={holders}>
                 {({ jobs }) => (
                   <Table columns={HOLDER_COLUMNS} rows={jobs} empty="No job that you may see runs here." />
