@@ -3,7 +3,7 @@ import { act, button, card, downloaded, eventually, killLeader, logIn, picture, 
 
 test("usage includes sub-accounts and equals sreport, and a member sees only the own", async ({ page }) => {
   await logIn(page, "alice", "usage?days=2&account=physics");
-  await expect(card(page, "Budgets")).toContainText("1,000 CPU hours");
+  await expect(card(page, "Budgets")).toContainText(/CPU hours in total.*1,000/);
   killLeader();
   await expect(row(page, "bob")).toBeVisible();
   await picture(page, "usage");

@@ -93,10 +93,10 @@ test("cancelling a task leaves the rest of its array", async ({ page }) => {
 test("a user sees how much of a limit is used", async ({ page }) => {
   sh("manage modify account physics set grptres=cpu=8 maxjobs=5; batch bob -n2");
   await logIn(page, "alice", "limits");
-  await expect(row(page, "GrpTRES cpu")).toContainText("25%");
+  await expect(row(page, "CPUs in total")).toContainText("25%");
   await expect(card(page, "Fair share")).toContainText("physics");
   await visit(page, "accounts?search=alice");
-  await expect(row(page, "physics")).toContainText("GrpTRES cpu=8 · MaxJobs 5");
+  await expect(row(page, "physics")).toContainText("CPUs in total: 8 · Running jobs per user: 5");
   await expect(row(page, "bob")).toHaveCount(0);
 });
 

@@ -1,5 +1,6 @@
-// The limits of an association or a QOS, under the names that sacctmgr gives them.
+// The limits of an association or a QOS, in plain words. The API has the names of sacctmgr.
 import { count, mebibytes, minutes } from "../../parts/format";
+import { hoursOf, resourceName } from "../../parts/resources";
 
 type Limit = number | null | undefined | { type: string; name: string; count: number }[];
 
@@ -12,20 +13,31 @@ export function limitsOf(record: object, paths: Record<string, string>): string 
     .join(" · ");
 }
 
-const UNITS: Record<string, string> = { cpu: "CPU", mem: "MiB", energy: "Watt", "gres/gpu": "GPU", gpu: "GPU" };
-
-/** The unit of a resource times time, such as "CPU hours". */
-export const hoursOf = (tres: string) => `${UNITS[tres] ?? tres} hours`;
+/** GrpTRESMins of gres/gpu is "GPU hours in total". */
+export function limitName(limit: string, tres: string | null) {
+  if (limit === "MinPrioThreshold") return "Least priority to reserve resources";
+  const scope = /Per(\w+)$/.exec(limit)?.[1]?.toLowerCase() ?? (/TRES|Wall/.test(limit) ? "job" : "user");
+  const name = `${subjectOf(limit, tres)} ${limit.startsWith("Grp") ? "in total" : `per ${scope}`}`;
+  return limit.startsWith("Min") ? `${name}, at least` : name;
+}
 
 export function amount(limit: string, tres: string | null, value: number | null) {
   if (limit.includes("Wall")) return minutes(value);
-  if (limit.includes("Mins") && tres && value !== null) return `${count(value / 60)} ${hoursOf(tres)}`;
+  if (limit.includes("Mins") && tres && value !== null) return count(value / 60);
   return tres === "mem" ? mebibytes(value) : count(value);
+}
+
+function subjectOf(limit: string, tres: string | null) {
+  if (tres && limit.includes("RunMins")) return `Remaining ${hoursOf(tres)} of running jobs`;
+  if (tres) return limit.includes("Mins") ? hoursOf(tres) : resourceName(tres);
+  if (limit.includes("Wall")) return "Run time";
+  if (limit.includes("Accrue")) return "Jobs that gain priority by age";
+  return limit.includes("Submit") ? "Waiting and running jobs" : "Running jobs";
 }
 
 function describe(name: string, limit: Limit): string[] {
   if (limit == null || limit === Infinity) return [];
-  if (typeof limit === "number") return [`${name} ${amount(name, null, limit)}`];
-  const amounts = limit.map((it) => `${it.name || it.type}=${amount(name, it.name || it.type, it.count)}`);
-  return amounts.length ? [`${name} ${amounts.join(", ")}`] : [];
+  const text = (tres: string | null, value: number) => `${limitName(name, tres)}: ${amount(name, tres, value)}`;
+  if (typeof limit === "number") return [text(null, limit)];
+  return limit.map((it) => text(it.name ? `${it.type}/${it.name}` : it.type, it.count));
 }

@@ -6,7 +6,7 @@ import { type Column, MINOR, text } from "../../parts/column";
 import { Card, Heading, Loaded, Meter } from "../../parts/layout";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
-import { amount } from "./limit-text";
+import { amount, limitName } from "./limit-text";
 import { isOfUser, type Share, shareColumns, useShares } from "./shares";
 
 interface Limit extends Record<"account" | "user" | "partition" | "qos" | "tres", string | null> {
@@ -34,7 +34,9 @@ const meter = ({ used, limit, per_job }: Limit) =>
   );
 
 const LIMIT_COLUMNS: Column<Limit>[] = [
-  text("Limit", (it) => `${it.name} ${it.tres ?? ""}`),
+  text("Limit", (it) => limitName(it.name, it.tres), {
+    show: (it) => <span title={`In sacctmgr: ${it.name} ${it.tres ?? ""}`}>{limitName(it.name, it.tres)}</span>,
+  }),
   text("Set for", scopeOf),
   { title: "Used", show: (it) => amount(it.name, it.tres, it.used), isNumber: true },
   { title: "Allowed", show: (it) => amount(it.name, it.tres, it.limit), isNumber: true, ...MINOR },

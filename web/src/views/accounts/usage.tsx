@@ -8,9 +8,9 @@ import { Search, Select } from "../../parts/filters";
 import { now, sum } from "../../parts/format";
 import { Card, Empty, Heading, Loaded, Meter } from "../../parts/layout";
 import { chosenPeriod, PeriodChoice } from "../../parts/period";
+import { hoursOf, isAccounted, resourceName } from "../../parts/resources";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
-import { hoursOf } from "./limit-text";
 import { Budgets } from "./limits";
 
 /** An account with all accounts below it, or a user in one account. */
@@ -84,7 +84,11 @@ export function Usage() {
     <>
       <Heading title="Usage">
         <Search name="account" label="Account" />
-        <Select name="tres" label="Resource" options={tracked_tres.map((name) => [name === "cpu" ? "" : name, name])} />
+        <Select
+          name="tres"
+          label="Resource"
+          options={tracked_tres.filter(isAccounted).map((name) => [name === "cpu" ? "" : name, resourceName(name)])}
+        />
         <PeriodChoice defaultDays={DEFAULT_DAYS} />
         <Export name={`usage-${first}-to-${last}`} columns={exported} rows={() => rows} />
       </Heading>

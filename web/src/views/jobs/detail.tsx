@@ -5,6 +5,7 @@ import { may, mayControl, userName } from "../../api/session";
 import { count, duration, time } from "../../parts/format";
 import { Card, Facts, Heading, Loaded } from "../../parts/layout";
 import { Dependencies, NodeLinks } from "../../parts/links";
+import { resourcesText } from "../../parts/resources";
 import { link } from "../../parts/route";
 import { JobActions } from "./actions";
 import { ACTIVE, JobState } from "./job";
@@ -73,8 +74,8 @@ function factsOf({ kind, facts, member_of }: JobView, first: Member) {
     QOS: facts.qos,
     Nodes: nodes(facts.nodes),
     "Planned nodes": nodes(facts.planned_nodes),
-    Requested: facts.requested,
-    Allocated: facts.allocated,
+    Requested: resourcesText(facts.requested),
+    Allocated: resourcesText(facts.allocated),
     Constraints: facts.constraints,
     Dependency: facts.dependency && <Dependencies text={facts.dependency} />,
     Licenses: facts.licenses,

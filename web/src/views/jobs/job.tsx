@@ -2,6 +2,7 @@
 import { date, EXTRA, linked, MINOR, number, text } from "../../parts/column";
 import { count, duration, mebibytes, minutes, now } from "../../parts/format";
 import { Badge } from "../../parts/layout";
+import { mibOf } from "../../parts/resources";
 import { link } from "../../parts/route";
 import type { Tone } from "../../parts/theme";
 
@@ -51,10 +52,7 @@ function elapsedOf(job: Job) {
   return Math.round(Math.min(now.peek(), job.end_time || Infinity) - job.start_time);
 }
 
-function memoryOf(job: Job) {
-  const [, amount, unit = "M"] = /mem=([\d.]+)([KMGTP])/.exec(job.tres_req_str) ?? [];
-  return amount ? Number(amount) * 1024 ** ("KMGTP".indexOf(unit) - 1) : null;
-}
+const memoryOf = (job: Job) => mibOf(/\bmem=([^,]+)/.exec(job.tres_req_str)?.[1] ?? "");
 
 export function JobState({ states }: { states: string[] }) {
   const state = states.find((flag) => flag === "COMPLETING" || flag === "CONFIGURING") ?? states[0] ?? "";
