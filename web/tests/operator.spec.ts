@@ -21,8 +21,8 @@ test("the keyboard leads from the map to a node, and drains it", async ({ page }
   await card(page, "left").getByRole("application").press("ArrowRight");
   await expect(page.getByText("2 of 4 CPUs, 1 of 2 GPUs")).toBeVisible();
   await page.keyboard.press("Enter");
-  await expect(page.getByRole("list", { name: "Socket 0" }).getByRole("link")).toHaveText([job, job]);
-  await expect(page.getByRole("list", { name: "GPUs" }).getByRole("link")).toHaveText([job]);
+  await expect(page.getByRole("list", { name: "Socket 0" }).getByRole("link")).toHaveText([`Job ${job}`, `Job ${job}`]);
+  await expect(page.getByRole("list", { name: "GPUs" }).getByRole("link")).toHaveText([`Job ${job}`]);
   for (const key of ["Tab", "Enter"]) await page.keyboard.press(key);
   await expect(page.getByLabel("Reason")).toBeFocused();
   await page.keyboard.type("bad fan\n");

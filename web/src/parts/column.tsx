@@ -15,6 +15,8 @@ export interface Column<T> {
   sort?: string;
   /** In rem. */
   width?: number;
+  /** On narrow screens it gets all the width that the texts of the other columns leave. */
+  isMain?: boolean;
   isNumber?: boolean;
   /** Narrow screens hide it. */
   isMinor?: boolean;

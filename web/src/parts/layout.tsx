@@ -132,11 +132,12 @@ export function Gauge({ part, whole, format, ...tile }: GaugeProps) {
       {...tile}
       value={
         <>
-          {format(part)} <small>of {format(whole)}</small>
+          {format(part)} {whole > 0 && whole < Infinity && <small>of {format(whole)}</small>}
         </>
       }
     >
       {part === null ? <small>Not measured</small> : <Meter part={part} whole={whole} />}
+      {whole === Infinity && <small>No limit</small>}
     </Tile>
   );
 }

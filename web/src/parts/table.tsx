@@ -94,7 +94,7 @@ function Header<T>({ column, order, onOrder }: { column: Column<T> } & GridProps
   const { title, header = title, sort, width } = column;
   const direction = order === `-${sort}` ? "descending" : order === sort ? "ascending" : undefined;
   return (
-    <th class={classOf(column)} style={{ width: width && `${width}rem` }} aria-sort={direction}>
+    <th class={classOf(column)} style={{ "--width": width && `${width}rem` }} aria-sort={direction}>
       {sort ? <button onClick={() => onOrder(order === sort ? `-${sort}` : sort)}>{header}</button> : header}
     </th>
   );
@@ -112,8 +112,8 @@ function showCutText(event: MouseEvent) {
   if (cell) cell.title = cell.scrollWidth > cell.clientWidth ? cell.textContent : "";
 }
 
-const classOf = <T,>({ isNumber, isMinor, isExtra }: Column<T>) =>
-  `${isNumber ? "number" : ""} ${isMinor ? "minor" : ""} ${isExtra ? "extra" : ""}`;
+const classOf = <T,>({ isNumber, isMain, isMinor, isExtra }: Column<T>) =>
+  `${isNumber ? "number" : ""} ${isMain ? "main" : ""} ${isMinor ? "minor" : ""} ${isExtra ? "extra" : ""}`;
 
 function compare(a: Value, b: Value) {
   return typeof a === "number" && typeof b === "number" ? a - b : COLLATOR.compare(String(a ?? ""), String(b ?? ""));

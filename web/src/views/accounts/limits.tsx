@@ -38,8 +38,8 @@ const LIMIT_COLUMNS: Column<Limit>[] = [
     show: (it) => <span title={`In sacctmgr: ${it.name} ${it.tres ?? ""}`}>{limitName(it.name, it.tres)}</span>,
   }),
   text("Set for", scopeOf),
-  { title: "Used", show: (it) => amount(it.name, it.tres, it.used), isNumber: true },
-  { title: "Allowed", show: (it) => amount(it.name, it.tres, it.limit), isNumber: true, ...MINOR },
+  { title: "Used", show: (it) => amount(it.name, it.tres, it.used), isNumber: true, ...MINOR },
+  { title: "Allowed", show: (it) => amount(it.name, it.tres, it.limit), isNumber: true },
   { title: "Left", show: (it) => amount(it.name, it.tres, leftOf(it)), isNumber: true },
   { title: "Part used", show: meter, width: 16, ...MINOR },
 ];

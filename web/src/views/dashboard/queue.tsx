@@ -23,7 +23,7 @@ export function QueueChart() {
       { label: "Running", values: samples.map((it) => it.running) },
       { label: "Pending", values: samples.map((it) => it.pending) },
     ];
-    return <Chart times={samples.map((it) => it.time_s)} series={series} />;
+    return <Chart times={samples.map((it) => it.time_s)} series={series} isCount />;
   };
   return <Loaded query={useQuery<{ samples: Sample[] }>(muster("queue-history"), "seldom")}>{chart}</Loaded>;
 }

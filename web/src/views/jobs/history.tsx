@@ -32,7 +32,7 @@ const idOf = ({ job_id, array }: PastJob) =>
 
 export const PAST_COLUMNS = {
   id: linked<PastJob>("Job", idOf, (job) => link(["jobs", idOf(job)]), { sort: "job_id", width: 6.5 }),
-  name: text<PastJob>("Name", (job) => job.name, { sort: "name" }),
+  name: text<PastJob>("Name", (job) => job.name, { sort: "name", isMain: true }),
   state: text<PastJob>("State", (job) => job.state.current[0], {
     show: (job) => <JobState states={job.state.current} />,
     width: 7.75,

@@ -61,7 +61,7 @@ export function JobState({ states }: { states: string[] }) {
 
 export const COLUMNS = {
   id: linked<Job>("Job", labelOf, (job) => link(["jobs", idOf(job)]), { sort: "job_id", width: 6.5 }),
-  name: text<Job>("Name", (job) => job.name, { sort: "name" }),
+  name: text<Job>("Name", (job) => job.name, { sort: "name", isMain: true }),
   state: text<Job>("State", (job) => job.job_state.join("+"), {
     show: (job) => <JobState states={job.job_state} />,
     sort: "job_state",

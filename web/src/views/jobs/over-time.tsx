@@ -1,6 +1,6 @@
 // Charts of what a job has used since its start.
-import { Chart, type Series } from "../../parts/chart";
-import { duration, plural } from "../../parts/format";
+import { Chart } from "../../parts/chart";
+import { count, duration, plural } from "../../parts/format";
 import { Card } from "../../parts/layout";
 
 type Values = (number | null)[];
@@ -19,40 +19,40 @@ export interface OverTime {
 }
 
 const GIB_FROM_MIB = 8_192;
+/** If a job has used less of its allocation, a line for the allocation would flatten the chart. */
+const DRAWN_LIMIT_SHARE = 0.25;
 
 /** `cpus` and `memMib` are what the job was given. */
 export function UseCharts({ use, cpus, memMib }: { use: OverTime; cpus: number; memMib: number }) {
   const times = use.cpus.map((_, at) => Math.floor(use.start_ms / 1000) + (at + 0.5) * use.interval_s);
-  const line = (label: string, values: Values, unit = 1) => ({ label, values: values.map((it) => it && it / unit) });
-  const limit = (label: string, value: number, unit = 1) =>
-    value
-      ? [
-          line(
-            label,
-            times.map(() => value),
-            unit,
-          ),
-        ]
-      : [];
+  const peakOf = (values: Values) => Math.max(0, ...values.map(Number));
   const memory = (title: string, values: Values, givenMib: number) => {
-    const isLarge = Math.max(givenMib, ...values.map(Number)) >= GIB_FROM_MIB;
+    const isLarge = peakOf(values) >= GIB_FROM_MIB;
     const unit = isLarge ? 1024 : 1;
-    return chart(`${title}, ${isLarge ? "GiB" : "MiB"}`, [
-      line("Peak", values, unit),
-      ...limit("Allocated", givenMib, unit),
-    ]);
+    const scaled = values.map((it) => it && it / unit);
+    return chart(`${title}, ${isLarge ? "GiB" : "MiB"}`, "Peak", scaled, givenMib / unit);
   };
-  const chart = (title: string, series: Series[]) =>
-    series[0]?.values.some((it) => it !== null) && (
+  const chart = (title: string, label: string, values: Values, limit: number, limitLabel = "Allocated") => {
+    if (values.every((it) => it === null)) return null;
+    const isLimitFar = peakOf(values) < DRAWN_LIMIT_SHARE * limit;
+    const series = [{ label, values }];
+    if (limit && !isLimitFar) series.push({ label: limitLabel, values: times.map(() => limit) });
+    return (
       <Card title={title} aside={`Each ${duration(use.interval_s)}, on ${plural(use.nodes, "node")}`}>
         <Chart times={times} series={series} height={120} />
+        {isLimitFar && (
+          <small>
+            {limitLabel}: {count(limit)}, above the top of this chart.
+          </small>
+        )}
       </Card>
     );
+  };
   return (
     <div class="charts">
-      {chart("CPUs", [line("Busy", use.cpus), ...limit("Allocated", cpus)])}
+      {chart("CPUs", "Busy", use.cpus, cpus)}
       {memory("Memory", use.mem_mib, memMib)}
-      {chart("GPU load, %", [line("Mean", use.gpu_percent), ...limit("Full", 100)])}
+      {chart("GPU load, %", "Mean", use.gpu_percent, 100, "Full")}
       {memory("GPU memory", use.gpu_mem_mib, 0)}
     </div>
   );

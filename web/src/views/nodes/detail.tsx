@@ -122,20 +122,29 @@ function Hardware({ node, jobs }: { node: FullNode; jobs: PlacedJob[] }) {
   const onGpu = (gpu: number) => shares.filter(({ gpus }) => gpus.includes(`${gpu}`));
   return (
     <Card title="Cores and GPUs" aside="With the jobs that you may see">
-      {Array.from({ length: node.sockets }, (_, socket) => (
-        <Units title={`Socket ${socket}`} length={node.cores} jobsOn={(core) => onCore(socket, core)} />
-      ))}
-      {gpuCount(node.gres) > 0 && <Units title="GPUs" length={gpuCount(node.gres)} jobsOn={onGpu} />}
+      {gpuCount(node.gres) > 0 && <Units title="GPUs" noun="GPU" length={gpuCount(node.gres)} jobsOn={onGpu} />}
+      <div class="stack cores">
+        {/* A node that is configured only with CPUs has a socket for each core. */}
+        {node.cores === 1 ? (
+          <Units title="Cores" noun="Core" length={node.sockets} jobsOn={(socket) => onCore(socket, 0)} />
+        ) : (
+          Array.from({ length: node.sockets }, (_, socket) => (
+            <Units title={`Socket ${socket}`} noun="Core" length={node.cores} jobsOn={(core) => onCore(socket, core)} />
+          ))
+        )}
+      </div>
     </Card>
   );
 }
 
 function Units({
   title,
+  noun,
   length,
   jobsOn,
 }: {
   title: string;
+  noun: string;
   length: number;
   jobsOn: (unit: number) => { id: string }[];
 }) {
@@ -145,9 +154,11 @@ function Units({
       <ol class="units" aria-label={title}>
         {Array.from({ length }, (_, unit) => (
           <li>
-            <small>{unit}</small>
+            <small>
+              {noun} {unit}
+            </small>
             {jobsOn(unit).map(({ id }) => (
-              <a href={link(["jobs", id])}>{id}</a>
+              <a href={link(["jobs", id])}>Job {id}</a>
             ))}
           </li>
         ))}
