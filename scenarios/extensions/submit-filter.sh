@@ -67,13 +67,14 @@ expect "$NO false false,0 true false,1 true false,$NO true false,$NO true true,$
 # Another leader gives the first answer, although the filter now refuses all.
 must_api alice POST job/submit "$(job true 'hold: true')" -H 'Idempotency-Key: once'
 FIRST=$(got '[.job_id, .job_submit_user_msg]')
-submit_filter <<<'function slurm_job_submit() slurm.log_user("closed") return slurm.ESLURM_ACCESS_DENIED end'
+submit_filter <<<'function slurm_job_submit() slurm.log_user("\27[31mclosed") return slurm.ESLURM_ACCESS_DENIED end'
 kill_leader
 must_api alice POST job/submit "$(job true 'hold: true')" -H 'Idempotency-Key: once'
 expect "$FIRST" "$(got '[.job_id, .job_submit_user_msg]')"
 api alice POST job/submit "$(job true)"
 expect_error 422 2002
 expect_part closed "$(got '.errors[0].source')"
+expect_part $'\e[31mclosed' "$(batch alice 2>&1)" "a filter's message keeps its colour"
 
 # Flags and resources have Slurm's numbers, and a frequency of the filter reaches the job's steps.
 must scontrol create reservation ReservationName=r Start=now+1day Duration=1 Nodes=n1 Users=root Flags=MAINT,WEEKLY

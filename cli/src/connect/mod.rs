@@ -34,5 +34,7 @@ pub(crate) use process::{
 pub(crate) use reach::{Reach, host_name, open};
 pub(crate) use refusal::{ONE_TRY, Refusal, failed, submission_failed, unexpected};
 pub(crate) use site::{Disk, Site, SiteError};
-pub(crate) use stdio::{Reporter, os_error, pieces_to_stdout, to_stderr, to_stdout};
+pub(crate) use stdio::{
+    Reporter, file_to_stdout, listing_to_stdout, os_error, ring_bell, show_progress, to_stderr, to_stdout,
+};
 pub(crate) use tls::wants_own_authority;

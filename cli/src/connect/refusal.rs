@@ -95,7 +95,7 @@ impl Refusal {
     /// Tells the user; `line` is the last. The exit code.
     #[must_use]
     pub(crate) fn report(&self, reporter: Reporter, line: &str) -> u8 {
-        reporter.error(&self.filter.message);
+        reporter.verbatim().error(&self.filter.message);
         // Slurm prints only this text.
         if self.error == errno::ESLURM_INVALID_GRES && !self.filter.has_refused {
             reporter.error(&self.text);

@@ -54,7 +54,7 @@ fn first_to_start(sites: &[Site], submit: &Submit, reporter: Reporter) -> Result
             Ok(start_ms) => offers.push((start_ms.max(at_once_ms) / 1_000, site.is_other(), at)),
             Err(refusal) => {
                 let refusal = refusal.about_partition(partitions);
-                reporter.error(&refusal.filter.message);
+                reporter.verbatim().error(&refusal.filter.message);
                 refusal.before.iter().for_each(|line| reporter.error(line));
                 reporter.error(&format!("Problem with submit to cluster {}: {}", site.name(), refusal.text));
             }

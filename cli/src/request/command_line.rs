@@ -26,7 +26,7 @@ pub(crate) fn read(table: &Table, words: &[String]) -> Result<(Parsed, Reporter)
     }
     let verbosity =
         if parsed.has("quiet") { -1 } else { count(&parsed, "verbose").saturating_add(debug_level(table.command)) };
-    let reporter = Reporter { program: table.command, verbosity };
+    let reporter = Reporter { verbosity, ..Reporter::new(table.command) };
     if let Some((name, why)) = table.refused(&parsed) {
         reporter.error(&format!("--{name}: not supported by this version: {why}"));
         return Err(1);

@@ -197,7 +197,7 @@ fn report(failure: Failure) -> u8 {
 
 fn log(level: Level, text: &str) {
     let program = COMMAND.get().copied().unwrap_or_default();
-    let reporter = Reporter { program, verbosity: VERBOSITY.load(Ordering::Relaxed) };
+    let reporter = Reporter { program, verbosity: VERBOSITY.load(Ordering::Relaxed), is_verbatim: true };
     match level {
         Level::User => reporter.bare(text),
         Level::Error => reporter.error(text),

@@ -1,12 +1,11 @@
 //! Asks for the parts of a purge, one after the other.
 
 use std::collections::BTreeSet;
-use std::io::{IsTerminal, stderr};
 
 use muster_channel::CallError;
 use muster_proto::wire::{PurgeHistory, reply, request};
 
-use crate::connect::{Reach, block_on, to_stderr, unexpected};
+use crate::connect::{Reach, block_on, show_progress, unexpected};
 
 /// What a purge has done, also if it has not ended.
 #[derive(Debug, Default)]
@@ -33,12 +32,5 @@ pub(crate) fn purge(reach: &Reach, mut request: PurgeHistory) -> Purge {
             return purge;
         }
         show_progress(&format!("{} records so far", purge.records));
-    }
-}
-
-/// Replaces the line before, on a terminal.
-pub(crate) fn show_progress(text: &str) {
-    if stderr().is_terminal() {
-        to_stderr(&format!("\r\x1b[K{text}"));
     }
 }

@@ -2,6 +2,7 @@
 
 use std::io::{self, Write};
 
+use muster_dialect::printable::escape_controls;
 use serde_json::Value as Json;
 
 use super::document::Version;
@@ -173,13 +174,13 @@ impl<'a> Writer<'a> {
         if text.is_empty() {
             return self.scalar(b"\"\"");
         }
-        self.scalar(b"");
-        if self.notation == Notation::Yaml && text.contains(breaks_yaml) {
-            let escaped = |it: char| if breaks_yaml(it) { format!("\\u{:04x}", u32::from(it)) } else { it.to_string() };
-            return self.piece.extend(Json::from(text).to_string().chars().map(escaped).flat_map(String::into_bytes));
+        let is_plain = |byte: u8| matches!(byte, b' '..=b'~') & (byte != b'"') & (byte != b'\\');
+        if !text.bytes().fold(true, |are_plain, byte| are_plain & is_plain(byte)) {
+            return self.scalar(escape_controls(&Json::from(text).to_string()).as_bytes());
         }
-        // Writing into memory does not fail.
-        let _ = serde_json::to_writer(&mut self.piece, text);
+        self.scalar(b"\"");
+        self.piece.extend_from_slice(text.as_bytes());
+        self.piece.push(b'"');
     }
 
     pub fn number(&mut self, number: i64) {
@@ -280,11 +281,6 @@ impl<'a> Writer<'a> {
         self.piece.clear();
         self.result.is_ok()
     }
-}
-
-/// JSON allows these in a text. YAML 1.1 forbids them, or reads them as the end of a line.
-fn breaks_yaml(letter: char) -> bool {
-    matches!(letter, '\u{7f}'..='\u{9f}' | '\u{2028}' | '\u{2029}' | '\u{fffe}' | '\u{ffff}')
 }
 
 fn parse(written: &[u8]) -> Json {

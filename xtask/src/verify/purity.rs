@@ -1,5 +1,5 @@
 //! `model/`, `dialect/` and `fields/` must be pure: no code in them does I/O or uses random numbers.
-//! `cli/` must not listen on a port.
+//! `cli/` must not listen on a port, and prints only through `connect/stdio.rs`.
 //!
 //! `model/clippy.toml` forbids the same, with reasons. This check does not need clippy, and finds more.
 
@@ -43,6 +43,13 @@ const PORT_FINDER: &str = "cli/src/commands/muster/dev/configuration.rs";
 /// Its socket is in a folder that only the user can enter, and takes only the name of a daemon.
 const DEV_SOCKET: &str = "cli/src/commands/muster/dev/restart.rs";
 
+/// Ways to print that would pass a user's control characters to the terminal.
+const RAW_OUTPUT: [&str; 8] =
+    ["stdout()", "stderr();", "stderr().lock", "stderr().write_all", "print!", "println!", "eprint!", "eprintln!"];
+/// The file that escapes them, the last flush, JSON that is escaped already, and the output of tasks.
+const RAW_WRITERS: [&str; 4] =
+    ["cli/src/connect/stdio.rs", "cli/src/main.rs", "cli/src/listing/notation.rs", "cli/src/commands/srun/output.rs"];
+
 /// One line for each forbidden word, with file and line.
 pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
     let mut found = Vec::new();
@@ -58,13 +65,21 @@ pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
             if !is_test(&shown) && shown != DEV_SOCKET && shown != PORT_FINDER {
                 found.extend(file_breaches(&shown, &text, &banned));
             }
+            if folder == "cli/src" && !is_test(&shown) && !RAW_WRITERS.contains(&shown.as_str()) {
+                let banned = RAW_OUTPUT.map(|word| (word, "commands print through connect/stdio.rs"));
+                found.extend(file_breaches(&shown, &text, &banned));
+            }
         }
     }
     Ok(found)
 }
 
 pub(super) fn is_test(path: &str) -> bool {
-    path.contains("/tests/") || path.ends_with("tests.rs") || path.ends_with("_test.rs") || path.contains("/testing/")
+    path.contains("/tests/")
+        || path.contains("_tests/")
+        || path.ends_with("tests.rs")
+        || path.ends_with("_test.rs")
+        || path.contains("/testing/")
 }
 
 fn file_breaches(path: &str, text: &str, banned: &[(&str, &str)]) -> Vec<String> {

@@ -2,7 +2,6 @@
 
 use muster_channel::CallError;
 use muster_dialect::date;
-use muster_dialect::printable::printable;
 use muster_fields::own::{AuditEntry, why_refused};
 use muster_fields::request::target;
 use muster_proto::durable::AuditRow;
@@ -109,7 +108,7 @@ fn cells(row: &AuditRow) -> Vec<String> {
     let host = row.origin.as_ref().map(|origin| origin.host.replace(char::is_whitespace, "?")).unwrap_or_default();
     let detail = why_refused(row).map_or_else(|| row.detail.clone(), |why| format!("{} ({why})", row.detail));
     let cells = [&local(row.time_ms), &row.actor(), &host, &row.action, &row.job_list(), row.outcome(), detail.trim()];
-    cells.map(|cell: &str| if cell.is_empty() { "-".to_owned() } else { printable(cell).into_owned() }).to_vec()
+    cells.map(|cell: &str| if cell.is_empty() { "-".to_owned() } else { cell.to_owned() }).to_vec()
 }
 
 #[cfg(test)]

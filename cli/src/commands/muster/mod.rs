@@ -52,7 +52,7 @@ use self::command_line::{Arguments, JSON, Subcommand, help, without_effect};
 use crate::connect::{Reach, Refusal, Reporter, Site, to_stdout};
 use crate::request::version;
 
-const REPORTER: Reporter = Reporter { program: "muster", verbosity: 0 };
+const REPORTER: Reporter = Reporter::new("muster");
 /// The error if a controller answers another request than the one that was sent.
 const UNEXPECTED_ANSWER: &str = "the controller sent an unexpected answer: compare the versions in \"muster status\"";
 

@@ -12,7 +12,7 @@ use muster_simulate::{Progress, Report, Setting, Trace, page, simulate_all, tabl
 use super::command_line::{Arguments, JSON, Subcommand, valued};
 use super::{REPORTER, power, print, told};
 use crate::commands::sacctmgr::rehearse;
-use crate::connect::Site;
+use crate::connect::{Site, show_progress};
 
 /// Largest trace, bytes: about five million jobs.
 const TRACE_BYTES_MAX: usize = 1 << 30;
@@ -146,9 +146,9 @@ pub(super) fn with_progress<T>(all: usize, unit: &str, work: impl FnOnce(&Progre
         if io::stderr().is_terminal() {
             scope.spawn(move || {
                 while is_done.recv_timeout(PROGRESS_EVERY) == Err(RecvTimeoutError::Timeout) {
-                    eprint!("\r{} of {all} {unit}", progress.jobs());
+                    show_progress(&format!("{} of {all} {unit}", progress.jobs()));
                 }
-                eprint!("\r\x1b[K");
+                show_progress("");
             });
         }
         let result = work(progress);

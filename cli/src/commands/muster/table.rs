@@ -1,5 +1,7 @@
 //! Columns, aligned: the first row is the heading.
 
+use muster_dialect::printable::printable;
+
 /// Left-aligned columns, two blanks apart, nothing behind the last.
 pub(super) fn aligned(rows: &[Vec<String>]) -> String {
     let columns = rows.iter().map(Vec::len).max().unwrap_or(0);
@@ -7,7 +9,8 @@ pub(super) fn aligned(rows: &[Vec<String>]) -> String {
     let widths: Vec<usize> = (0..columns).map(|column| width(column).unwrap_or(0)).collect();
     let mut out = String::new();
     for row in rows {
-        let cells: Vec<String> = row.iter().zip(&widths).map(|(cell, width)| format!("{cell:<width$}")).collect();
+        let cells: Vec<String> =
+            row.iter().zip(&widths).map(|(cell, width)| format!("{:<width$}", printable(cell))).collect();
         out.push_str(cells.join("  ").trim_end());
         out.push('\n');
     }

@@ -3,6 +3,7 @@
 use muster_channel::CallError;
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
+use muster_dialect::printable::printable;
 use muster_fields::own::{Why, explain, with_local_times};
 use muster_fields::request::target;
 use muster_proto::durable::JobTarget;
@@ -75,8 +76,7 @@ fn as_text(why: &JobWhy) -> String {
         lines.push("It would start now with".to_owned());
         lines.extend(why.remedies.iter().map(|remedy| format!("  {remedy}")));
     }
-    lines.push(String::new());
-    lines.join("\n")
+    lines.iter().map(|line| printable(line).into_owned() + "\n").collect()
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use muster_proto::wire::{JobList, ListAccounting, reply, request};
 
 use super::query::HistoryQuery;
 use super::stored;
-use crate::connect::{Reach, Refusal, Reporter, to_stdout};
+use crate::connect::{Reach, Refusal, Reporter, listing_to_stdout};
 use crate::listing::Options;
 
 pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_>, reporter: Reporter) -> u8 {
@@ -39,7 +39,9 @@ pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_
     let lines = query.runs.lines(jobs);
     match query.notation {
         Some(notation) => notation.print(reach, |out| json::runs(out, &lines)),
-        None => u8::from(!to_stdout(&query.listing.print(&lines, &options.printer(list.now_ms, Durations::Long)))),
+        None => {
+            u8::from(!listing_to_stdout([query.listing.print(&lines, &options.printer(list.now_ms, Durations::Long))]))
+        }
     }
 }
 

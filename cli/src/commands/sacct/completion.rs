@@ -10,7 +10,7 @@ use muster_fields::completion::CompletionLine;
 use muster_fields::text::{Durations, FieldPrinter};
 
 use super::query::HistoryQuery;
-use crate::connect::{Site, now_ms, to_stdout};
+use crate::connect::{Site, listing_to_stdout, now_ms};
 use crate::listing::Options;
 
 /// Without options, with `-b`, and with `-l`.
@@ -45,7 +45,7 @@ pub(super) fn run(site: &Site, query: &HistoryQuery, options: Options<'_>) -> Re
 
 fn list(path: &str, query: &HistoryQuery, printer: &FieldPrinter) -> io::Result<u8> {
     let (mut file, mut text) = (BufReader::new(File::open(raw::name(path))?), query.listing.top(printer));
-    while to_stdout(&text) {
+    while listing_to_stdout([&text]) {
         let mut line = Vec::new();
         match file.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line)? as u64 {
             0 => return Ok(0),

@@ -14,7 +14,7 @@ use prost::Message;
 
 use super::ask::as_listed;
 use super::query::HistoryQuery;
-use crate::connect::{Clusters, Reach, Refusal, Reporter, now_ms, os_error, pieces_to_stdout};
+use crate::connect::{Clusters, Reach, Refusal, Reporter, listing_to_stdout, now_ms, os_error};
 use crate::listing::Options;
 
 /// The jobs of one cluster that were not printed yet.
@@ -59,7 +59,7 @@ pub(super) async fn run(
                 query.listing.add_line(&mut text, &line, &printer);
                 text
             });
-            u8::from(!pieces_to_stdout([query.listing.top(&printer)].into_iter().chain(texts)))
+            u8::from(!listing_to_stdout([query.listing.top(&printer)].into_iter().chain(texts)))
         }
     };
     match failure {

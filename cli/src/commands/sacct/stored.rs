@@ -1,7 +1,5 @@
 //! `--batch-script` and `--env-vars`: what `AccountingStoreFlags` keeps of a job.
 
-use std::io::Write;
-
 use muster_dialect::errno;
 use muster_dialect::options::Parsed;
 use muster_fields::records::Job;
@@ -9,7 +7,7 @@ use muster_proto::durable::JobTarget;
 use muster_proto::wire::read_script::Stored;
 use muster_proto::wire::{ReadScript, reply, request};
 
-use crate::connect::{Reach, Refusal, Reporter, unexpected};
+use crate::connect::{Reach, Refusal, Reporter, file_to_stdout, unexpected};
 use crate::listing::{Options, QueryError};
 
 pub(super) fn wanted(parsed: &Parsed, names_jobs: bool) -> Result<Stored, QueryError> {
@@ -38,7 +36,7 @@ pub(super) async fn print(reach: &Reach, jobs: &[Job], stored: Stored, options: 
         let title = if options.parsed.has("noheader") { String::new() } else { title(job, stored) };
         let line_ends = |byte: &u8| if *byte == 0 && stored == Stored::Environment { b'\n' } else { *byte };
         let text = if text.is_empty() { b"NONE\n".to_vec() } else { text.iter().map(line_ends).collect() };
-        if std::io::stdout().write_all(&[title.as_bytes(), &text].concat()).is_err() {
+        if !file_to_stdout(&[title.as_bytes(), &text].concat()) {
             return 1;
         }
     }

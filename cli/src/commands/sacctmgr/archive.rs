@@ -11,8 +11,8 @@ use muster_proto::wire::{PurgeHistory, reply, request};
 use super::parse::word::Word;
 use super::session::Session;
 use super::stop::{Stop, printed};
-use crate::connect::unexpected;
-use crate::request::purge::{purge, show_progress};
+use crate::connect::{show_progress, unexpected};
+use crate::request::purge::purge;
 
 /// Bytes of the rows in one request, unless it has only one.
 const REQUEST_BYTES_MAX: usize = 256 * 1024;

@@ -144,7 +144,7 @@ async fn allocate(
     all.iter().for_each(|one| reporter.info(&format!("Nodes {} are ready for job", one.info.nodes)));
     filter::post_submit(granted.job_id, None);
     if client.bell {
-        crate::connect::to_stderr("\u{7}");
+        crate::connect::ring_bell();
     }
     if client.no_shell {
         return 0;

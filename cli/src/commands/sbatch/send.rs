@@ -97,14 +97,14 @@ fn would_start(submitted: &Submitted, cluster: Option<&str>) -> String {
 /// Lines that the cluster wants the user to read.
 pub(crate) fn warn(submitted: &Submitted, reporter: Reporter) {
     if !submitted.message.is_empty() {
-        reporter.info(submitted.message.trim_end());
+        reporter.verbatim().info(submitted.message.trim_end());
     }
 }
 
 fn report(error: &CallError, wishes: &ClientSide, partitions: &str, reporter: Reporter) -> u8 {
     let refusal = Refusal::of(error, &wishes.unknown_submit()).about_partition(partitions);
     if wishes.test_only {
-        reporter.error(&refusal.filter.message);
+        reporter.verbatim().error(&refusal.filter.message);
         refusal.before.iter().for_each(|line| reporter.error(line));
         reporter.bare(&format!("allocation failure: {}", refusal.text));
         return refusal::failed();

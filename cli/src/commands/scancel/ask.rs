@@ -1,7 +1,7 @@
 //! Cancels one job at a time: lists it, asks for confirmation (`-i`) or prints it (`-v`), then cancels it.
 
 use std::collections::BTreeSet;
-use std::io::{BufRead, Write};
+use std::io::BufRead;
 
 use muster_dialect::errno;
 use muster_dialect::jobid::{ArraySel, JobSpec};
@@ -13,7 +13,7 @@ use muster_proto::wire::ListJobs;
 
 use super::kill;
 use super::query::CancelQuery;
-use crate::connect::{Client, Refusal, Reporter};
+use crate::connect::{Client, Refusal, Reporter, to_stdout};
 
 /// Goes through the ids, or else through the jobs that match. The exit code.
 pub(crate) async fn each(client: &Client, query: &CancelQuery, spares_cron_jobs: bool, reporter: Reporter) -> u8 {
@@ -137,8 +137,7 @@ fn confirmed(id: &JobSpec, job: &Job) -> bool {
     let (name, partition) = (&job.spec.name, &job.info.effective_partition);
     let what = if id.step.is_some() { "step_id" } else { "job_id" };
     let question = format!("Cancel {what}={id} name={name} partition={partition} [y/n]? ");
-    let mut stdout = std::io::stdout().lock();
-    let _closed = stdout.write_all(printable(&question).as_bytes()).and_then(|()| stdout.flush());
+    let _closed = to_stdout(&printable(&question));
     let mut answer = String::new();
     let read = std::io::stdin().lock().read_line(&mut answer);
     read.is_ok() && answer.trim_start().starts_with(['y', 'Y'])

@@ -159,7 +159,7 @@ mod tests {
 
     fn query(strict: bool, verbosity: i8) -> (CancelQuery, Reporter) {
         let query = CancelQuery { strict, verbosity, ..CancelQuery::default() };
-        (query, Reporter { program: "scancel", verbosity })
+        (query, Reporter { verbosity, ..Reporter::new("scancel") })
     }
 
     #[test]

@@ -1,13 +1,11 @@
 //! `scontrol write batch_script JOB [FILE]`.
 
-use std::io::Write;
-
 use muster_dialect::jobid::JobSpec;
 use muster_fields::request::target;
 use muster_proto::wire::{ReadScript, reply, request};
 
 use super::{Control, ask};
-use crate::connect::{block_on, os_error, to_stdout};
+use crate::connect::{block_on, file_to_stdout, os_error};
 
 /// Writes the script to `slurm-JOB.sh`, to a file, or with `-` to standard output.
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {
@@ -40,10 +38,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
 
 fn write(control: &Control, id: &str, job: u32, text: &[u8], path: Option<&str>) -> u8 {
     if path == Some("-") {
-        return match std::str::from_utf8(text) {
-            Ok(text) => u8::from(!to_stdout(text)),
-            Err(_) => u8::from(std::io::stdout().write_all(text).is_err()),
-        };
+        return u8::from(!file_to_stdout(text));
     }
     let path = path.map_or_else(|| format!("slurm-{job}.sh"), str::to_owned);
     match std::fs::write(&path, text) {

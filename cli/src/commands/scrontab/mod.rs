@@ -13,7 +13,7 @@ use muster_fields::request::SBATCH;
 use muster_proto::durable::PutCrontab;
 use muster_proto::wire::{ReadCrontab, reply, request};
 
-use crate::connect::{Reach, Refusal, Reporter, Site, block_on, open, os_error, to_stdout, user_id, user_name};
+use crate::connect::{Reach, Refusal, Reporter, Site, block_on, file_to_stdout, open, os_error, user_id, user_name};
 use crate::request::{command_line, plugins};
 
 const USAGE: &str = "Usage: scrontab [-u USER] FILE\n       scrontab [-u USER] [-e | -l | -r]";
@@ -63,7 +63,7 @@ impl Crontab {
             self.reporter.bare(&format!("no crontab for {}", user_name(self.user)));
             return Err(1);
         }
-        to_stdout(&text).then_some(()).ok_or(1)
+        file_to_stdout(text.as_bytes()).then_some(()).ok_or(1)
     }
 
     /// Empty: there is none.
@@ -77,7 +77,7 @@ impl Crontab {
     fn install(&self, text: &str) -> Result<(), u8> {
         let put = PutCrontab { user: self.user, text: text.to_owned(), jobs: jobs::of(self, text)? };
         if let reply::Body::Done(done) = self.call(request::Body::PutCrontab(put))? {
-            self.reporter.info(done.message.trim_end());
+            self.reporter.verbatim().info(done.message.trim_end());
         }
         Ok(())
     }

@@ -10,7 +10,7 @@ use muster_proto::wire::{NodeList, PartitionInfo};
 
 use super::group;
 use super::query::ListQuery;
-use crate::connect::{Reach, Refusal, Reporter, to_stdout, wanted_clusters};
+use crate::connect::{Reach, Refusal, Reporter, listing_to_stdout, to_stdout, wanted_clusters};
 use crate::listing::Options;
 
 pub(super) async fn once(reach: &Reach, query: &ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
@@ -56,7 +56,7 @@ async fn listing(reach: &Reach, query: &ListQuery, options: Options<'_>) -> Resu
     if let Some(notation) = query.notation {
         return Ok(notation.print(reach, |out| json::lines(out, &lines, now_ms)));
     }
-    Ok(u8::from(!to_stdout(&listing.print(&lines, &options.printer(now_ms, Durations::Infinite)))))
+    Ok(u8::from(!listing_to_stdout([listing.print(&lines, &options.printer(now_ms, Durations::Infinite))])))
 }
 
 /// Columns of built-in formats that are as wide as their longest text.

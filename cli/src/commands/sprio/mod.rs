@@ -7,7 +7,7 @@ use muster_fields::records::{PRIORITIES, Priority};
 use muster_fields::text::Durations;
 use muster_proto::wire::PriorityList;
 
-use crate::connect::{Clusters, Reach, Reporter, Variables, block_on, to_stdout, wanted_clusters};
+use crate::connect::{Clusters, Reach, Reporter, Variables, block_on, listing_to_stdout, to_stdout, wanted_clusters};
 use crate::listing::{Options, QueryError};
 use crate::request::{command_line, usage};
 use query::PriorityQuery;
@@ -73,5 +73,5 @@ fn print(list: PriorityList, query: &PriorityQuery, options: Options<'_>, report
         return u8::from(!to_stdout("Unable to find jobs matching user/id(s) specified\n"));
     }
     listing.sort(&mut lines);
-    u8::from(!to_stdout(&listing.print(&lines, &options.printer(0, Durations::Short))))
+    u8::from(!listing_to_stdout([listing.print(&lines, &options.printer(0, Durations::Short))]))
 }

@@ -10,7 +10,7 @@ use muster_proto::wire::{ListJobs, ListSteps};
 
 use super::lines::Lines;
 use super::query::{ListQuery, Records};
-use crate::connect::{Reach, Refusal, Reporter, to_stdout};
+use crate::connect::{Reach, Refusal, Reporter, listing_to_stdout};
 use crate::listing::Options;
 
 pub(super) async fn once(reach: &Reach, query: &ListQuery, options: Options<'_>, reporter: Reporter) -> u8 {
@@ -82,6 +82,6 @@ async fn steps(
     listing.sort(&mut steps);
     Ok(match query.notation {
         Some(notation) => notation.print(reach, |out| json::steps(out, &steps, list.now_ms)),
-        None => u8::from(!to_stdout(&listing.print(&steps, &options.printer(list.now_ms, Durations::Short)))),
+        None => u8::from(!listing_to_stdout([listing.print(&steps, &options.printer(list.now_ms, Durations::Short))])),
     })
 }

@@ -10,7 +10,7 @@ use muster_fields::text::{FieldPrinter, Listing, RecordPlace, Sorted};
 use prost::DecodeError;
 
 use super::query::ListQuery;
-use crate::connect::{Reach, Refusal, pieces_to_stdout};
+use crate::connect::{Reach, Refusal, listing_to_stdout};
 use crate::listing::{Notation, in_parts};
 
 pub(super) struct Lines<'a> {
@@ -31,7 +31,7 @@ impl Lines<'_> {
             text
         };
         let top = self.listing.top(printer);
-        Ok(u8::from(!in_parts(places.len(), lines, |parts| pieces_to_stdout([top].into_iter().chain(parts)))))
+        Ok(u8::from(!in_parts(places.len(), lines, |parts| listing_to_stdout([top].into_iter().chain(parts)))))
     }
 
     pub(super) fn print_data(&self, reach: &Reach, notation: Notation) -> Result<u8, Refusal> {

@@ -8,7 +8,7 @@ use muster_dialect::options::tables::SSTAT;
 use muster_fields::records::{RUNNING_STEPS, RunningStep, running_step_columns};
 use muster_fields::text::{Durations, Listing};
 
-use crate::connect::{Site, Variables, block_on, now_ms, to_stdout};
+use crate::connect::{Site, Variables, block_on, listing_to_stdout, now_ms, to_stdout};
 use crate::listing::{Options, QueryError};
 use crate::request::command_line;
 use ask::Survey;
@@ -44,11 +44,11 @@ pub(crate) fn run(words: &[String]) -> u8 {
     let printer = options.printer(now_ms(), Durations::Long);
     // The titles come before messages about jobs.
     let titles = listing.print(&[], &printer);
-    if !to_stdout(&titles) {
+    if !listing_to_stdout([&titles]) {
         return 1;
     }
     let survey = Survey { reach, reporter, all_steps: parsed.has("allsteps"), by_node: parsed.has("pidformat") };
-    u8::from(!to_stdout(&listing.print(&block_on(survey.lines(&jobs)), &printer)[titles.len()..]))
+    u8::from(!listing_to_stdout([&listing.print(&block_on(survey.lines(&jobs)), &printer)[titles.len()..]]))
 }
 
 fn listing(options: Options<'_>) -> Result<Listing<RunningStep>, QueryError> {

@@ -1,6 +1,7 @@
 //! `strigger --get`.
 
 use muster_dialect::hostlist;
+use muster_dialect::printable::printable;
 use muster_proto::durable::{Trigger, TriggerEvent, TriggerRow};
 
 use super::query::{Query, event_names};
@@ -40,6 +41,7 @@ fn resource(trigger: &Trigger) -> (&'static str, String) {
 fn line(row: &TriggerRow, trigger: &Trigger) -> String {
     let Trigger { offset_s, program, .. } = trigger;
     let ((kind, name), events, user) = (resource(trigger), event_names(trigger), user_name(row.user));
+    let program = printable(program);
     let flags = if trigger.permanent { "PERM" } else { "" };
     format!("{:>7} {kind:<9} {name:>7} {events:<35} {offset_s:>6} {user:<8} {flags:<5} {program}\n", row.id)
 }

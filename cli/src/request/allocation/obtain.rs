@@ -59,7 +59,7 @@ pub(crate) async fn obtain(
         keepalive::start(site, submitted.sluid, reporter);
     }
     if !submitted.message.is_empty() {
-        reporter.info(submitted.message.trim_end());
+        reporter.verbatim().info(submitted.message.trim_end());
     }
     let immediate = wishes.immediate_s.map(|s| if s == 0 { NOW_OR_NEVER } else { Duration::from_secs(u64::from(s)) });
     let is_now_or_never = wishes.immediate_s.is_some_and(|seconds| seconds <= 1);

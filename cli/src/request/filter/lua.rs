@@ -76,11 +76,12 @@ impl LuaFilter {
 impl Host for CommandHost {
     fn log(&self, level: Level, text: String) {
         let text = format!("lua: {text}");
+        let reporter = self.reporter.verbatim();
         match level {
-            Level::Error => self.reporter.error(&text),
-            Level::User | Level::Info => self.reporter.info(&text),
-            Level::Verbose => self.reporter.verbose(&text),
-            Level::Debug => self.reporter.debug(&text),
+            Level::Error => reporter.error(&text),
+            Level::User | Level::Info => reporter.info(&text),
+            Level::Verbose => reporter.verbose(&text),
+            Level::Debug => reporter.debug(&text),
         }
     }
 

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use super::super::table::aligned;
 use super::{print, print_difference, refused};
-use crate::connect::{Reach, Refusal, local, unexpected, user_name};
+use crate::connect::{Reach, Refusal, file_to_stdout, local, unexpected, user_name};
 use crate::request::new_config::in_force;
 
 /// All versions that are kept, oldest first.
@@ -37,7 +37,8 @@ pub(super) async fn show(reach: &Reach, version: Option<&str>) -> Result<u8, Ref
         None => in_force(reach).await?.files.unwrap_or_default(),
     };
     let each = files.iter().map(|(path, text)| format!("# {path}\n{}\n", text.trim_end()));
-    Ok(print(&each.collect::<Vec<_>>().join("\n")))
+    let text = each.collect::<Vec<_>>().join("\n");
+    Ok(u8::from(!file_to_stdout(text.as_bytes())))
 }
 
 pub(super) async fn diff(reach: &Reach, old: &str, new: &str) -> Result<u8, Refusal> {

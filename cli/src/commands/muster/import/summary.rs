@@ -6,7 +6,7 @@ use std::io::{IsTerminal, stderr};
 use std::time::{Duration, Instant};
 
 use super::super::table::aligned;
-use crate::connect::to_stderr;
+use crate::connect::show_progress;
 
 /// Names under one heading. Of further ones only the number is printed.
 const NAMES_MAX: usize = 1_000;
@@ -87,7 +87,7 @@ impl Progress {
     pub(super) fn show(&self, text: impl FnOnce() -> String) {
         if self.shown.get().is_some_and(|shown| shown.elapsed() >= PROGRESS_EVERY) {
             self.shown.set(Some(Instant::now()));
-            to_stderr(&format!("\r\x1b[Kjobs and steps: {}", text()));
+            show_progress(&format!("jobs and steps: {}", text()));
         }
     }
 }
@@ -95,7 +95,7 @@ impl Progress {
 impl Drop for Progress {
     fn drop(&mut self) {
         if self.shown.get().is_some() {
-            to_stderr("\r\x1b[K");
+            show_progress("");
         }
     }
 }

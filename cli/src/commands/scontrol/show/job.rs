@@ -9,7 +9,7 @@ use muster_proto::wire::ListJobs;
 use prost::DecodeError;
 
 use super::super::Control;
-use crate::connect::{block_on, pieces_to_stdout};
+use crate::connect::{block_on, listing_to_stdout};
 use crate::listing::in_parts;
 
 pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
@@ -35,7 +35,7 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
                 part.map(|at| Ok(show_job(reader.get(at)?, form))).collect()
             };
             let is_printed = in_parts(packed.len(), pages, |parts| {
-                pieces_to_stdout(parts.map_while(|part| part.map_err(|why| failure = Some(why)).ok()))
+                listing_to_stdout(parts.map_while(|part| part.map_err(|why| failure = Some(why)).ok()))
             });
             failure.map_or(Ok(u8::from(!is_printed)), |why| Err(why.into()))
         }
