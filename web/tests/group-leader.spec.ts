@@ -39,3 +39,21 @@ test("a coordinator sees the waste of the group, and holds a member's job", asyn
   await visit(page, "waste");
   await expect(page.getByRole("row")).toHaveText([/Name/, /bob/]);
 });
+
+test("an account includes its sub-accounts in every view", async ({ page }) => {
+  await logIn(page, "alice", "usage?days=2&account=physics");
+  await expect(card(page, "CPU hours per hour")).toContainText(/lattice.*physics itself/);
+  await visit(page, "waste?account=physics&by=account");
+  await expect(row(page, "physics").getByRole("cell").nth(1)).toHaveText("2");
+  await picture(page, "waste-of-account");
+  for (const view of ["Waste", "Jobs", "History"]) {
+    await visit(page, `${view.toLowerCase()}?account=physics`);
+    await expect(page.getByRole("heading", { name: view, exact: true })).toBeVisible();
+    await expect(row(page, "bob").first()).toBeVisible();
+    await expect(row(page, "alice").first()).toBeVisible();
+    await page.getByRole("searchbox", { name: "Account" }).fill("lattice");
+    await expect(row(page, "alice")).toHaveCount(0);
+    await expect(row(page, "bob").first()).toBeVisible();
+  }
+  expect(sh("as alice muster waste --account physics")).toMatch(/^physics +2 /m);
+});

@@ -23,7 +23,8 @@ interface Row {
 
 interface AccountUsage {
   account: string;
-  parent: string | null;
+  /** The account, its parent, and so on up to the root. A controller of an older version does not send it. */
+  lineage?: string[];
   total_s: number;
   used_s: number[];
 }
@@ -42,6 +43,7 @@ const DAY_S = 86_400;
 const DEFAULT_DAYS = 30;
 /** The API gives at most 100 periods. */
 const CHART_DAYS_MAX = 98;
+const lineageOf = (it: AccountUsage) => it.lineage ?? [it.account];
 const periodOf = (lengthS: number) => (lengthS > 3 * DAY_S ? "day" : "hour");
 
 /** Asks nothing for a period that is too long for a chart. */
@@ -58,6 +60,8 @@ export function Usage() {
   const chart = useUsage(since, until, parameter("tres"));
   const { tracked_tres = [], tres = "cpu" } = tree.data ?? {};
   const rows = below(tree.data?.rows ?? [], parameter("account"));
+  const chosen = parameter("account").toLowerCase();
+  const accounts = chart.data?.accounts.filter((it) => !chosen || lineageOf(it).includes(chosen)) ?? [];
   const name = ({ account, user, depth }: Row) => (
     <span class="branch" style={{ paddingLeft: `${depth - (rows[0]?.depth ?? 0)}rem` }}>
       {user ?? <b>{account}</b>}
@@ -96,9 +100,9 @@ export function Usage() {
       <Card title="By account and user" aside={`${first} to ${last}. An account includes its sub-accounts`}>
         <Loaded query={tree}>{() => <Table columns={columns} rows={rows} empty={NO_USAGE} />}</Loaded>
       </Card>
-      {chart.data && chart.data.accounts.length > 0 && (
-        <Card title={`${hoursOf(tres)} per ${periodOf(until - since)}`} aside="Each account without its sub-accounts">
-          <UsageChart report={chart.data} height={260} />
+      {chart.data && accounts.length > 0 && (
+        <Card title={`${hoursOf(tres)} per ${periodOf(until - since)}`} aside="An account includes its sub-accounts">
+          <UsageChart report={{ ...chart.data, accounts }} height={260} />
         </Card>
       )}
     </>
@@ -123,7 +127,26 @@ export function UsageChart({ report: { accounts, starts_s, end_s }, height }: { 
     label,
     values: times.map((_, at) => sum(members, (it) => it.used_s[at] ?? 0) / HOUR_S),
   });
-  const series = accounts.slice(0, SERIES_MAX).map((it) => line(it.account, [it]));
-  if (accounts.length > SERIES_MAX) series[SERIES_MAX - 1] = line("all others", accounts.slice(SERIES_MAX - 1));
+  const groups = branches(accounts);
+  const series = groups.slice(0, SERIES_MAX).map(([label, members]) => line(label, members));
+  const others = groups.slice(SERIES_MAX - 1).flatMap(([, members]) => members);
+  if (groups.length > SERIES_MAX) series[SERIES_MAX - 1] = line("all others", others);
   return <Chart times={times} series={series} height={height} />;
+}
+
+/** Groups the accounts at the level where the tree first divides, the largest group first. */
+function branches(accounts: AccountUsage[]) {
+  const isCommon = (name: string) => accounts.every((it) => lineageOf(it).includes(name));
+  const common = ["root", ...accounts.slice(0, 1).flatMap(lineageOf).filter(isCommon)];
+  const groups = new Map<string, AccountUsage[]>();
+  for (const it of accounts) {
+    const own = accounts.length > 1 ? `${it.account} itself` : it.account;
+    const label =
+      lineageOf(it)
+        .filter((name) => !common.includes(name))
+        .at(-1) ?? own;
+    groups.set(label, [...(groups.get(label) ?? []), it]);
+  }
+  const total = (members: AccountUsage[]) => sum(members, (it) => it.total_s);
+  return [...groups].sort(([, one], [, other]) => total(other) - total(one));
 }

@@ -7,6 +7,7 @@ import { count, duration, now } from "../../parts/format";
 import { Card, Heading } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
 import { link, parameter } from "../../parts/route";
+import { useAccountFilter } from "./account-filter";
 import { END_OPTIONS, JobState } from "./job";
 import { OwnerTabs, searched } from "./list";
 
@@ -57,8 +58,10 @@ export function History() {
   const days = parameter("days") === "hour" ? 1 / 24 : Number(parameter("days")) || 1;
   const start_time = useMemo(() => Math.floor(now.peek() - days * 86400), [days]);
   const { id, filter: byName } = searched();
+  const byAccount = useAccountFilter();
   const filter = [
-    ...filtersOf({ state: "state.current=", account: "account=", partition: "partition=", qos: "qos=" }),
+    ...filtersOf({ state: "state.current=", partition: "partition=", qos: "qos=" }),
+    ...byAccount.filter,
     ...byName,
   ];
   const users = parameter("user");
@@ -95,6 +98,7 @@ export function History() {
             ["30", "Last 30 days"],
           ]}
         />
+        {byAccount.remark}
       </div>
       <Card>
         <PagedTable

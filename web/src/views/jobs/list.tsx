@@ -6,6 +6,7 @@ import { filtersOf, Search, Select, Tabs } from "../../parts/filters";
 import { Card, Heading } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
 import { link, parameter, route } from "../../parts/route";
+import { useAccountFilter } from "./account-filter";
 import { ACTIVE, COLUMNS, END_OPTIONS, JOB_FIELDS } from "./job";
 import { SELECT_COLUMN, Selection } from "./selection";
 
@@ -16,7 +17,6 @@ const ALL_COLUMNS = [
 const CONDITIONS = {
   user: "user_name=",
   state: "job_state=",
-  account: "account=",
   partition: "partition=",
   qos: "qos=",
   reason: "state_reason~",
@@ -41,7 +41,8 @@ export function searched() {
 
 export function Jobs() {
   const { id, filter: byName } = searched();
-  const filter = [...filtersOf(CONDITIONS), ...byName];
+  const byAccount = useAccountFilter();
+  const filter = [...filtersOf(CONDITIONS), ...byAccount.filter, ...byName];
   const path = (page: Parameters) => slurm(id ? ["job", id] : "jobs", { fields: JOB_FIELDS, filter, ...page });
   const empty = filter.length || id ? "No job in the queue matches. History has older ones." : "The queue is empty.";
   return (
@@ -68,6 +69,7 @@ export function Jobs() {
         {["User", "Account", "Partition", "QOS", "Reason"].map((label) => (
           <Search name={label.toLowerCase()} label={label} />
         ))}
+        {byAccount.remark}
       </div>
       <Card>
         <div class="row selection">
