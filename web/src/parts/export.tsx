@@ -6,6 +6,8 @@ import type { Column, Value } from "./column";
 const DOWNLOAD_MS_MAX = 60_000;
 /** Tells Excel that the file is UTF-8. */
 const BYTE_ORDER_MARK = "\uFEFF";
+/** A terminal that shows the file would obey these. The commands replace the same ones. */
+const CONTROLS = /[\p{Cc}\u2028-\u202E\u2066-\u2069]/gu;
 
 export function Export<T>({
   name,
@@ -40,9 +42,10 @@ function csv<T>(columns: Column<T>[], rows: T[]) {
 
 /**
  * A spreadsheet runs a cell that begins with = + - or @, so an apostrophe goes before it. In some locales, a
- * semicolon, tab or line break begins a cell in spite of the quotes.
+ * semicolon begins a cell in spite of the quotes.
  */
 function cell(value: Value) {
   if (typeof value !== "string") return value ?? "";
-  return `"${value.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'").replaceAll('"', '""')}"`;
+  const text = value.replace(CONTROLS, "?");
+  return `"${text.replace(/(^|;)(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'").replaceAll('"', '""')}"`;
 }
