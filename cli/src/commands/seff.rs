@@ -1,5 +1,6 @@
 //! `seff`: what a job has used of what it requested, in the lines that the manuals of sites show, and what to request next.
 
+use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::tables::SEFF;
 use muster_dialect::printable::printable;
@@ -39,13 +40,34 @@ pub(crate) fn run(words: &[String]) -> u8 {
 
 async fn show(reach: &Reach, job: &JobTarget, reporter: Reporter) -> u8 {
     match reach.client.job_records(job, &reach.cluster).await {
-        Ok(Some(records)) => u8::from(!to_stdout(&report(&records))),
+        Ok(Some(mut records)) => {
+            let warning = add_running_steps(reach, &mut records).await.unwrap_or_default();
+            u8::from(!to_stdout(&(report(&records) + &warning)))
+        }
         Ok(None) => {
             to_stderr("Job not found.\n");
             NOT_FOUND
         }
         Err(refusal) => refusal.report(reporter, &refusal.text),
     }
+}
+
+/// Returns a warning if the figures still lack any.
+async fn add_running_steps(reach: &Reach, records: &mut JobRecords) -> Option<String> {
+    let why = match reach.client.live_use(records.live_question()?).await {
+        Ok(live) => match records.add_live(live).as_str() {
+            "" => return None,
+            nodes => format!("no measures came from {nodes}"),
+        },
+        Err(refusal) if refusal.error == errno::ESLURM_ACCESS_DENIED => {
+            "you are not allowed to see them, because you may not cancel this job".to_owned()
+        }
+        Err(refusal) if refusal.error == errno::SLURM_UNEXPECTED_MSG_ERROR => {
+            "the controller is older than this command; use sstat".to_owned()
+        }
+        Err(refusal) => refusal.text,
+    };
+    Some(format!("WARNING: The figures lack running steps: {why}.\n"))
 }
 
 /// The components of a heterogeneous job differ, so each has its own lines. The tasks of an array are summed up.
@@ -85,7 +107,8 @@ fn lines(ids: &str, state: &str, jobs: &[Job]) -> String {
         lines.push(format!("Cores per node: {}", job.info.num_cpus / job.info.num_nodes.max(1)));
     }
     if job.info.nodes.is_empty() {
-        lines.push("Efficiency not available for jobs that have not started.".to_owned());
+        let again = if job.row.restarts == 0 { "" } else { " again. `sacct -D` shows the earlier runs" };
+        lines.push(format!("Efficiency not available for jobs that have not started{again}."));
         return lines.join("\n") + "\n";
     }
     let used = Efficiency::of(jobs);

@@ -6,8 +6,8 @@ use muster_fields::records::{Job, PackedJobs};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::{
     JobList, ListHistory, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords, ListReservations,
-    ListShares, ListSteps, NodeList, PartitionInfo, PriorityList, RecordList, ReportUsage, ReservationList, ShareInfo,
-    StepList, UsageReport, reply, request,
+    ListShares, ListSteps, LiveUse, MeasureJobs, NodeList, PartitionInfo, PriorityList, RecordList, ReportUsage,
+    ReservationList, ShareInfo, StepList, UsageReport, reply, request,
 };
 use prost::{DecodeError, Message};
 
@@ -51,6 +51,13 @@ impl Client {
 
     pub(crate) async fn account_tree(&self) -> Result<AccountTree, Refusal> {
         Ok(AccountTree::of(&self.usage(AccountTree::question()).await?.accounts))
+    }
+
+    pub(crate) async fn live_use(&self, question: MeasureJobs) -> Result<LiveUse, Refusal> {
+        match self.call(request::Body::MeasureJobs(question)).await {
+            Ok(reply::Body::LiveUse(live)) => Ok(live),
+            other => Err(refusal(other)),
+        }
     }
 
     pub(crate) async fn steps(&self, question: ListSteps) -> Result<StepList, Refusal> {

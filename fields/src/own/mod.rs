@@ -15,6 +15,7 @@ mod job_records;
 mod job_usage;
 mod job_view;
 mod limits;
+mod live_use;
 mod measured;
 mod mentions;
 mod node_faults;
