@@ -1,13 +1,13 @@
 //! Questions for records, each with the answer of its kind.
 
 use muster_channel::CallError;
-use muster_fields::own::{AccountTree, JobRecords};
+use muster_fields::own::{AccountTree, IdleGpus, JobRecords};
 use muster_fields::records::{Job, PackedJobs};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::{
-    JobList, ListHistory, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords, ListReservations,
-    ListShares, ListSteps, LiveUse, MeasureJobs, NodeList, PartitionInfo, PriorityList, RecordList, ReportUsage,
-    ReservationList, ShareInfo, StepList, UsageReport, reply, request,
+    JobList, ListHistory, ListIdleGpus, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords,
+    ListReservations, ListShares, ListSteps, LiveUse, MeasureJobs, NodeList, PartitionInfo, PriorityList, RecordList,
+    ReportUsage, ReservationList, ShareInfo, StepList, UsageReport, reply, request,
 };
 use prost::{DecodeError, Message};
 
@@ -56,6 +56,13 @@ impl Client {
     pub(crate) async fn live_use(&self, question: MeasureJobs) -> Result<LiveUse, Refusal> {
         match self.call(request::Body::MeasureJobs(question)).await {
             Ok(reply::Body::LiveUse(live)) => Ok(live),
+            other => Err(refusal(other)),
+        }
+    }
+
+    pub(crate) async fn idle_gpus(&self, question: ListIdleGpus) -> Result<IdleGpus, Refusal> {
+        match self.call(request::Body::ListIdleGpus(question)).await {
+            Ok(reply::Body::IdleGpus(list)) => Ok(list.into()),
             other => Err(refusal(other)),
         }
     }

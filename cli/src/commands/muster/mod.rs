@@ -20,6 +20,7 @@ mod erase_user;
 mod fence;
 mod fence_text;
 mod filter;
+mod idle_gpus;
 mod import;
 mod init;
 mod inside;

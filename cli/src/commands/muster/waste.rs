@@ -7,14 +7,15 @@ use serde_json::json;
 
 use super::audit::time_ms;
 use super::clusters::{self, CLUSTERS};
-use super::command_line::{Arguments, JSON, Subcommand, valued};
+use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::table::aligned;
-use super::{REPORTER, print, told};
+use super::{REPORTER, idle_gpus, print, told};
 use crate::connect::{Reach, Refusal, local, now_ms};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("waste", run)
     .about("", "compare what users and accounts were given with what they used, idle GPUs first")
     .options(&[
+        flag("now", "list the GPUs that are allocated and idle now, in the jobs that you may cancel"),
         valued("since", "TIME", "the start of the period, such as 2026-12-01 or now-30days (default: now-7days)"),
         valued("until", "TIME", "the end of the period"),
         valued("account", "NAMES", "count only the jobs of these accounts and their sub-accounts"),
@@ -26,16 +27,21 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("waste", run)
          \"-\" means that nothing was measured.",
     )];
 
+const ABOUT_NOW: &str = "\nRunning jobs are not included. --now lists their idle GPUs.\n";
+
 fn run(arguments: &Arguments<'_>) -> u8 {
+    let accounts: Vec<String> =
+        arguments.values("account").flat_map(|list| list.split(',')).map(str::to_lowercase).collect();
+    if arguments.has("now") {
+        return idle_gpus::run(arguments, accounts);
+    }
     let (since_ms, until_ms) = match period(arguments) {
         Ok(period) => period,
         Err(why) => return told(&why),
     };
-    let accounts: Vec<String> =
-        arguments.values("account").flat_map(|list| list.split(',')).map(str::to_lowercase).collect();
     clusters::for_each(arguments, None, async |reach| match ask(reach, &accounts, since_ms, until_ms).await {
         Ok(waste) if arguments.json() => print(&clusters::document(json!(waste), reach)),
-        Ok(waste) => print(&as_text(&waste)),
+        Ok(waste) => print(&(as_text(&waste) + ABOUT_NOW)),
         Err(refusal) => refusal.report(REPORTER, &refusal.text),
     })
 }
