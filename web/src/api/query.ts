@@ -18,6 +18,7 @@ const REFRESH = {
   nodes: { counter: changes.nodes, pollMs: 10_000 },
   history: { counter: changes.jobs, pollMs: 60_000 },
   often: { counter: changes.other, pollMs: 3_000 },
+  samples: { counter: changes.other, pollMs: 10_000 },
   seldom: { counter: changes.other, pollMs: 60_000 },
 };
 export type Refresh = keyof typeof REFRESH;

@@ -10,6 +10,7 @@ import { JobLink } from "../../parts/links";
 import { chosenPeriod, PeriodChoice } from "../../parts/period";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
+import { IdleGpus } from "../nodes/idle-gpus";
 
 interface Row {
   name: string;
@@ -61,6 +62,7 @@ export function Waste() {
         <PeriodChoice defaultDays={DEFAULT_DAYS} />
         <Export name={`waste-${first}-to-${last}`} columns={COLUMNS} rows={() => rows} />
       </Heading>
+      <IdleGpus accounts={parameter("account")} />
       <Card
         title="Given and not used"
         aside={`Runs that ended from ${first} to ${last}. An account includes its sub-accounts. A dash means not measured`}

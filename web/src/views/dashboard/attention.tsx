@@ -1,9 +1,9 @@
 // What an operator should look at now, the most urgent first.
 import { messageOf } from "../../api/answer";
 import { muster } from "../../api/paths";
-import { useQuery } from "../../api/query";
+import { type Query, useQuery } from "../../api/query";
 import { may, userName } from "../../api/session";
-import { plural } from "../../parts/format";
+import { duration, plural } from "../../parts/format";
 import { Badge, Empty, Loaded } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
 import { link } from "../../parts/route";
@@ -11,7 +11,8 @@ import type { Tone } from "../../parts/theme";
 import { problemsOf, useStatus } from "../cluster/controllers";
 import type { Fencing } from "../cluster/fences";
 import { FAILURES } from "../jobs/job";
-import { conditionOf, CONDITIONS, type Node } from "../nodes/node";
+import type { IdleGpuList } from "../nodes/idle-gpus";
+import { conditionOf, CONDITIONS, gpuCount, type Node } from "../nodes/node";
 import { type Census, inState, total } from "./census";
 import type { Ended } from "./ended";
 
@@ -23,12 +24,16 @@ interface Finding {
 }
 
 const REASONS_MAX = 3;
+/** A healthy job may leave its GPUs idle for a shorter time, for example while it loads data. */
+const LONG_IDLE_S = 600;
 /** A job with one of these reasons waits until somebody acts. */
 const STUCK = /NeverSatisfied|BadConstraints|^Invalid|^Partition(Config|\w+Limit)|HoldMaxRequeue|requeued.held/;
 
 export function Attention({ nodes, census, ended }: { nodes?: Node[]; census?: Census; ended: Ended }) {
   const status = useStatus();
   const fences = useQuery<Fencing>(may("manage_cluster") && muster("fences"), "often").data?.fences ?? [];
+  const hasAllocatedGpus = nodes?.some((node) => gpuCount(node.gres_used) > 0) ?? false;
+  const gpus = useQuery<IdleGpuList>(hasAllocatedGpus && muster("idle-gpus", { limit: 1 }), "samples");
   const findings = [
     ...(status.data ? problemsOf(status.data) : []).map((text): Finding => ({
       tone: "red",
@@ -39,6 +44,7 @@ export function Attention({ nodes, census, ended }: { nodes?: Node[]; census?: C
     ...fences.map((it): Finding => ({ tone: "red", kind: "fence", text: `${it.node}: ${it.state}`, href: "#/fences" })),
     ...lostFindings(nodes ?? []),
     ...nodeFindings(nodes ?? []),
+    ...gpuFindings(gpus),
     ...jobFindings(census ?? []),
     ...failureFindings(ended),
   ];
@@ -55,7 +61,10 @@ export function Attention({ nodes, census, ended }: { nodes?: Node[]; census?: C
             ))}
           </div>
         ) : (
-          nodes && census && ended.isLoaded && <Empty>Nothing needs attention.</Empty>
+          nodes &&
+          census &&
+          ended.isLoaded &&
+          (!hasAllocatedGpus || gpus.data) && <Empty>Nothing needs attention.</Empty>
         )
       }
     </Loaded>
@@ -96,6 +105,23 @@ function nodeFindings(nodes: Node[]): Finding[] {
       ? finding(plural(reasons.length, "reason"), all)
       : reasons.map((it) => finding(...it));
   });
+}
+
+function gpuFindings({ data, error }: Query<IdleGpuList>): Finding[] {
+  const href = "#/waste";
+  if (error) return [{ tone: "grey", kind: "unknown", text: "Load of the allocated GPUs", href }];
+  if (!data) return [];
+  const findings: Finding[] = [];
+  const [longest] = data.gpus;
+  if (longest) {
+    const text = `${plural(data.idle_gpus, "allocated GPU")}, for up to ${duration(longest.idle_s)}`;
+    findings.push({ tone: longest.idle_s >= LONG_IDLE_S ? "amber" : "grey", kind: "idle", text, href });
+  }
+  if (data.unknown_gpus) {
+    const text = `Load of ${plural(data.unknown_gpus, "allocated GPU")}`;
+    findings.push({ tone: "grey", kind: "unknown", text, href });
+  }
+  return findings;
 }
 
 function jobFindings(census: Census): Finding[] {

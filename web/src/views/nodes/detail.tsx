@@ -11,6 +11,7 @@ import { idOf, type Job, JOB_FIELDS } from "../jobs/job";
 import { ConfirmDeadAction, FenceAction, NodeActions } from "./actions";
 import { NodeEvents, NodeFaults } from "./faults";
 import { HOLDER_COLUMNS, useHolders } from "./holders";
+import { IdleGpus } from "./idle-gpus";
 import { Allocation, gpuCount, isResumable, type Node, NodeState } from "./node";
 
 interface FullNode extends Node {
@@ -81,6 +82,7 @@ export function NodeDetail({ name }: { name: string }) {
                 )}
               </Loaded>
             </Card>
+            {gpuCount(node.gres) > 0 && <IdleGpus node={name} />}
             <NodeFaults name={name} />
             <NodeEvents name={name} />
             <Card title="Details">
