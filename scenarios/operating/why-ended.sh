@@ -21,12 +21,13 @@ expect_part 'It is held by root. An administrator can' "$(why "$cancelled")"
 must scancel "$cancelled"
 await 90 '' squeue -h -t all
 
-expect "Job $array is FAILED. / Of its 4 tasks: 3 COMPLETED, 1 FAILED. / \
-Task ${array}_3 did not complete. It ended with exit code 1. Submit it with an --output other than /dev/null to see why." "$(why "$array")"
+expect "Job $array is FAILED. / \
+Task ${array}_3 did not complete. It ended with exit code 1. Submit it with an --output other than /dev/null to see why. / \
+Of its 4 tasks: 3 COMPLETED, 1 FAILED." "$(why "$array")"
 expect_part "It could not be started on n1: Could not open stdout file /proc/nope/out: No such file or directory. Check" \
   "$(why "$unwritten")"
 expect_part "In step 0, task 1 on n3 failed first: it ended with exit code 7." "$(why "$task")"
-expect_match '.*out of memory: the job had 20M on each node, and used [0-9]+M. Request more, for example --mem=[0-9]+M.' \
+expect_match '.*out of memory: the job had 20M on the node, and needed more. Request more, for example --mem=[0-9]+M.' \
   "$(why "$memory")"
 expect "Job $cancelled is CANCELLED. / It was cancelled by root. Ask an administrator for the reason." "$(why "$cancelled")"
 

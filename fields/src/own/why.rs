@@ -144,8 +144,8 @@ fn of_group(records: &JobRecords, canceller: Option<&str>, mentions: &mut Mentio
     }
     if let Some(job) = records.first_bad_end() {
         let end = why_ended::sentences(job, canceller, mentions).join(" ");
-        let order = if bad.len() > 1 { "was the first of them to end" } else { "did not complete" };
-        sentences.push(format!("{title} {} {order}. {end}", mentions.job(job.id())));
+        let order = if bad.len() > 1 { "was the first that did not complete" } else { "did not complete" };
+        sentences.insert(0, format!("{title} {} {order}. {end}", mentions.job(job.id())));
     }
     sentences
 }
@@ -167,9 +167,9 @@ mod tests {
         let why = explain(Some(of_last_task), &records(tasks), None);
         assert_eq!((why.job_id, &why.state[..]), (8, "FAILED"));
         let expected = [
+            "Task 8_3 was the first that did not complete. It ended with exit code 1. See its output in /home/alice/slurm-8_3.out.",
             "Of its 4 tasks: 2 COMPLETED, 2 FAILED.",
             "These did not complete: 8_2, 8_3.",
-            "Task 8_3 was the first of them to end. It ended with exit code 1. See its output in /home/alice/slurm-8_3.out.",
         ];
         assert_eq!(why.causes, expected);
     }

@@ -7,7 +7,8 @@ use muster_dialect::state::{JobState, Reason};
 use muster_dialect::time::long;
 use muster_proto::durable::{EndCause, FailedTask, FaultKind, MemoryLimit, StepProgress};
 
-use super::efficiency::{Efficiency, peak_node_mem_mib};
+use super::efficiency::Efficiency;
+use super::measured::{Shortage, shortage};
 use super::mentions::Mentions;
 use crate::records::{Job, Run, RunStep};
 
@@ -17,15 +18,25 @@ const OPEN_FAILED: ExitCode = ExitCode { code: 0, signal: 53 };
 /// The wait statuses of tasks that were ended from outside: SIGINT, SIGKILL and SIGTERM.
 const ENDING_SIGNALS: [u32; 3] = [2, 9, 15];
 
+/// Shells and srun report a signal as an exit code of this plus its number.
+const SIGNAL_BASE: u8 = 128;
+/// Linux has no signal with a higher number.
+const LAST_SIGNAL: u8 = 64;
+
+/// The cause comes first.
 /// Empty if the job has not ended, or has ended well. `canceller` is the name of the user who has cancelled it.
 pub(super) fn sentences(job: &Job, canceller: Option<&str>, mentions: &mut Mentions) -> Vec<String> {
     let runs = Run::lines(job.clone(), false, |_| true);
     let steps: Vec<&RunStep> = runs.iter().filter_map(|run| run.step.as_ref()).collect();
-    let mut sentences = Vec::from_iter(launch_error(job, mentions).or_else(|| end(job, canceller, &steps, mentions)));
-    if matches!(job.status().base, JobState::Failed | JobState::Completed) {
-        sentences.extend(first_failed_step(job, &steps, mentions));
+    let state = job.status().base;
+    let mut of_step = None;
+    if matches!(state, JobState::Failed | JobState::Completed) {
+        of_step = first_failed_step(job, &steps, mentions);
     }
-    sentences
+    let subject = if of_step.is_some() { "The job" } else { "It" };
+    let of_job = launch_error(job, mentions).or_else(|| end(job, subject, canceller, mentions));
+    let in_order = if has_hung(job) { [of_job, of_step] } else { [of_step, of_job] };
+    in_order.into_iter().flatten().collect()
 }
 
 /// It also explains a job that waits again because it could not be launched.
@@ -45,7 +56,7 @@ fn launch_error(job: &Job, mentions: &mut Mentions) -> Option<String> {
     Some(format!("It could not be started on {node}: {}. {next}", error.text.trim_end_matches('.')))
 }
 
-fn end(job: &Job, canceller: Option<&str>, steps: &[&RunStep], mentions: &mut Mentions) -> Option<String> {
+fn end(job: &Job, subject: &str, canceller: Option<&str>, mentions: &mut Mentions) -> Option<String> {
     let exit = ExitCode::from_wait_status(job.row.exit_status.cast_signed());
     let has_reason = |reason: Reason| job.row.reason == u32::from(reason.code());
     let text = match job.status().base {
@@ -59,8 +70,8 @@ fn end(job: &Job, canceller: Option<&str>, steps: &[&RunStep], mentions: &mut Me
         JobState::Failed if has_hung(job) => {
             format!("It was ended because it made no progress within its --hang-timeout.{}", hint(job, exit))
         }
-        JobState::Failed if !exit.is_success() => format!("It {}.{}", how_it_ended(exit), hint(job, exit)),
-        JobState::OutOfMemory => out_of_memory(job, steps),
+        JobState::Failed if !exit.is_success() => format!("{subject} {}.{}", how_it_ended(exit), hint(job, exit)),
+        JobState::OutOfMemory => out_of_memory(job)?,
         JobState::Timeout if has_reason(Reason::TimeLimit) => {
             format!(
                 "It reached its time limit of {}.{}",
@@ -97,9 +108,15 @@ fn has_hung(job: &Job) -> bool {
 }
 
 fn how_it_ended(exit: ExitCode) -> String {
-    match exit.signal {
-        0 => format!("ended with exit code {}", exit.code),
-        number => format!("was ended by signal {number} ({})", signal::describe(number)),
+    let named = |number: u8| format!("signal {number} ({})", signal::describe(number));
+    if exit.signal != 0 {
+        return format!("was ended by {}", named(exit.signal));
+    }
+    match exit.code.checked_sub(SIGNAL_BASE) {
+        Some(number @ 1..=LAST_SIGNAL) => {
+            format!("ended with exit code {}, which usually stands for {}", exit.code, named(number))
+        }
+        _ => format!("ended with exit code {}", exit.code),
     }
 }
 
@@ -136,39 +153,30 @@ fn check_access(job: &Job) -> String {
     format!("Check that the directory exists there, and that {} has access.", job.spec.identity.user_name)
 }
 
-/// The kernel ends a job at its limit. So how much more it needs is known only if a sample was above the limit.
-fn out_of_memory(job: &Job, steps: &[&RunStep]) -> String {
-    let step = steps.iter().find(|step| step.progress.cause() == EndCause::OutOfMemory);
-    let who =
-        step.filter(|step| step.id().is_normal()).map_or("It".to_owned(), |step| format!("Its step {}", step.id()));
-    let limit_mib = job.info.mem_mib / u64::from(job.info.num_nodes.max(1));
-    let reached = step.map_or(MemoryLimit::Unknown, |step| step.progress.usage.reached_limit());
-    if reached == MemoryLimit::Node {
-        return format!(
+/// A job is stopped at its limit, so its use until then does not tell how much it needs.
+fn out_of_memory(job: &Job) -> Option<String> {
+    let Shortage { step, limit, limit_mib, job_mib } = shortage(job)?;
+    let who = step.map_or("It".to_owned(), |id| format!("Its step {id}"));
+    let amount = print_mib(limit_mib);
+    let of_job = if job_mib == 0 { String::new() } else { format!(" of the job's {}", print_mib(job_mib)) };
+    let text = match limit {
+        MemoryLimit::Node => format!(
             "{who} was killed because the node ran out of memory. The job had not reached a limit of its own. \
              Tell an administrator, and submit it again."
-        );
-    }
-    let of_srun = step.filter(|step| step.id().is_normal());
-    let step_mib = of_srun.map_or(limit_mib, |step| step.mem_mib / step.nodes.len().max(1) as u64);
-    if reached == MemoryLimit::Step && (1..limit_mib).contains(&step_mib) {
-        return format!(
-            "{who} ran out of memory: the step had {} of the job's {} on each node. \
-             Give srun more memory with its own --mem.",
-            print_mib(step_mib),
-            print_mib(limit_mib)
-        );
-    }
-    let amount = match peak_node_mem_mib(job) {
-        Some(peak_mib) if peak_mib > limit_mib => format!("and used {}", print_mib(peak_mib)),
-        _ if reached == MemoryLimit::Unknown => "and it is not recorded which limit was reached".to_owned(),
-        _ => "and was stopped there".to_owned(),
+        ),
+        MemoryLimit::Job => {
+            format!("{who} ran out of memory: the job had {amount} on the node, and needed more.{}", request_more(job))
+        }
+        MemoryLimit::Step => format!(
+            "{who} ran out of memory: the step had {amount}{of_job} on the node. \
+             Give srun more memory with its own --mem."
+        ),
+        MemoryLimit::Unknown => format!(
+            "{who} ran out of memory: the step had {amount}{of_job} on the node. \
+             It is not recorded which limit was reached."
+        ),
     };
-    format!(
-        "{who} ran out of memory: the job had {} on each node, {amount}.{}",
-        print_mib(limit_mib),
-        request_more(job)
-    )
+    Some(text)
 }
 
 fn request_more(job: &Job) -> String {
@@ -210,7 +218,7 @@ fn first_failed_step(job: &Job, steps: &[&RunStep], mentions: &mut Mentions) -> 
     let step = failed.min_by_key(|step| step.progress.end_ms)?;
     let exit = |status: u32| how_it_ended(ExitCode::from_wait_status(status.cast_signed()));
     if step.progress.cause() == EndCause::OutOfMemory {
-        return Some(out_of_memory(job, steps));
+        return out_of_memory(job);
     }
     let Some(task) = step.progress.first_failure.as_deref() else {
         return Some(format!("Its step {} {}.", step.id(), exit(step.progress.wait_status)));
@@ -252,15 +260,23 @@ mod tests {
     #[test]
     fn a_failed_job_names_its_exit_code_its_output_and_the_first_task() {
         let failed = text(JobState::Failed, |job| {
-            job.row.exit_status = 7 << 8;
+            job.row.exit_status = 143 << 8;
             let step = add_step(job, 1, 1);
             step.wait_status = 9;
             step.set_cause(EndCause::Exited);
             step.first_failure = Some(Box::new(FailedTask { task: 3, wait_status: 11, ..FailedTask::default() }));
         });
-        let expected = "It ended with exit code 7. See its output in /home/alice/slurm-8.out. \
-            In step 0, task 3 on n1 failed first: it was ended by signal 11 (Segmentation fault).";
+        let expected = "In step 0, task 3 on n1 failed first: it was ended by signal 11 (Segmentation fault). \
+            The job ended with exit code 143, which usually stands for signal 15 (Terminated). \
+            See its output in /home/alice/slurm-8.out.";
         assert_eq!(failed, expected);
+    }
+
+    #[test]
+    fn an_exit_code_that_fits_no_signal_is_not_explained_as_one() {
+        for code in [1, 128, 193, 255] {
+            assert_eq!(how_it_ended(ExitCode { code, signal: 0 }), format!("ended with exit code {code}"));
+        }
     }
 
     #[test]
@@ -287,7 +303,7 @@ mod tests {
         let timeout = text(JobState::Timeout, |job| job.row.reason = Reason::TimeLimit.code().into());
         assert_eq!(timeout, "It reached its time limit of 01:00:00. Request more, for example --time=02:00:00.");
         let memory = text(JobState::OutOfMemory, |job| _ = add_step(job, 1, 4_500));
-        let expected = "It ran out of memory: the job had 4000M on each node, and used 4500M. Request more, for example --mem=8000M.";
+        let expected = "It ran out of memory: the job had 4000M on the node, and needed more. Request more, for example --mem=8000M.";
         assert_eq!(memory, expected);
     }
 

@@ -40,7 +40,7 @@ export function Why({ id, view, reason, isActive }: WhyProps) {
     if (!query.data?.causes.length) return <Failure error={query.error} />;
     return (
       <Card title="What happened">
-        <Causes {...query.data} />
+        <Ending {...query.data} />
       </Card>
     );
   }
@@ -69,6 +69,17 @@ export function Why({ id, view, reason, isActive }: WhyProps) {
     </Card>
   );
 }
+
+/** The first sentence is the cause, and the others say what followed. */
+const Ending = ({ causes, mentions }: Explanation) => (
+  <>
+    {causes.map((cause, at) => (
+      <p class={at ? "note grey" : "note amber cause"}>
+        <Sentence text={cause} mentions={mentions} />
+      </p>
+    ))}
+  </>
+);
 
 const Causes = ({ causes, mentions }: Explanation) => (
   <>
