@@ -5,7 +5,7 @@ use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::tables::SEFF;
 use muster_dialect::printable::printable;
 use muster_dialect::time::long;
-use muster_fields::own::{Efficiency, JobRecords};
+use muster_fields::own::{Efficiency, IdleGpusOfNode, IdleParts, JobRecords};
 use muster_fields::records::Job;
 use muster_fields::request::target;
 use muster_proto::durable::JobTarget;
@@ -15,6 +15,8 @@ use crate::request::command_line;
 
 /// The exit code for a job that does not exist.
 const NOT_FOUND: u8 = 2;
+/// Follows a figure, so that scripts still find the number in its place.
+const LOWER_BOUND: &str = " (lower bound)";
 
 /// Runs the command with the words after its name.
 pub(crate) fn run(words: &[String]) -> u8 {
@@ -115,6 +117,7 @@ fn lines(ids: &str, state: &str, jobs: &[Job]) -> String {
     lines.extend(of_cpus(&used));
     lines.extend(of_memory(&used, job));
     lines.extend(of_gpus(&used));
+    lines.extend(of_idle_parts(&used.idle));
     if jobs.iter().any(|job| !job.status().base.is_finished()) {
         lines.push("WARNING: Efficiency statistics may be misleading for RUNNING jobs.".to_owned());
     }
@@ -125,8 +128,9 @@ fn lines(ids: &str, state: &str, jobs: &[Job]) -> String {
 fn of_cpus(used: &Efficiency) -> [String; 3] {
     let share = |ms: u64| percent(ms as f64 / 1_000.0, used.allocated_cpu_s as f64);
     let efficiency = |ms| format!("{} of {} core-walltime", share(ms), long(used.allocated_cpu_s));
+    let remark = if used.is_cpu_lower_bound { LOWER_BOUND } else { "" };
     [
-        format!("CPU Utilized: {}", known(used.used_cpu_ms.map(|ms| long((ms + 500) / 1_000)))),
+        format!("CPU Utilized: {}", known(used.used_cpu_ms.map(|ms| long((ms + 500) / 1_000) + remark))),
         format!("CPU Efficiency: {}", known(used.used_cpu_ms.map(efficiency))),
         format!("Job Wall-clock time: {}", long(used.elapsed_s)),
     ]
@@ -138,7 +142,13 @@ fn of_memory(used: &Efficiency, job: &Job) -> [String; 2] {
         Some(_) => format!("{}/core", size(given / f64::from(job.info.num_cpus.max(1)))),
         None => format!("{}/node", size(given / f64::from(job.info.num_nodes.max(1)))),
     };
-    let remark = if job.info.num_tasks > 1 { " (estimated maximum)" } else { "" };
+    let remark = if used.is_mem_lower_bound {
+        LOWER_BOUND
+    } else if job.info.num_tasks > 1 {
+        " (estimated maximum)"
+    } else {
+        ""
+    };
     let bytes = used.used_mem_bytes.map(|bytes| bytes as f64);
     [
         format!("Memory Utilized: {}", known(bytes.map(|bytes| size(bytes) + remark))),
@@ -156,11 +166,29 @@ fn of_gpus(used: &Efficiency) -> Vec<String> {
     let memory = |(peak_mib, capacity_mib): (u64, u64)| {
         format!("{} of {} (the fullest GPU)", size((peak_mib << 20) as f64), size((capacity_mib << 20) as f64))
     };
+    let remark = if used.has_unmeasured_gpus { " (not all GPUs were measured)" } else { "" };
     vec![
         format!("GPUs: {}", used.gpus),
-        format!("GPU Efficiency: {}", known(used.gpu_load.map(|load| percent(load, 1.0)))),
+        format!("GPU Efficiency: {}", known(used.gpu_load.map(|load| percent(load, 1.0) + remark))),
         format!("GPU Memory Utilized: {}", known(used.gpu_mem_mib.map(memory))),
     ]
+}
+
+fn of_idle_parts(idle: &IdleParts) -> Vec<String> {
+    let more = if idle.may_have_more { " (and perhaps more)" } else { "" };
+    let of_node = |it: &IdleGpusOfNode| {
+        let indices: Vec<String> = it.indices.iter().map(u32::to_string).collect();
+        format!("{} on {}", indices.join(","), it.node)
+    };
+    let mut lines = Vec::new();
+    if !idle.gpus.is_empty() {
+        let nodes: Vec<String> = idle.gpus.iter().map(of_node).collect();
+        lines.push(format!("Idle GPUs: index {}{more}", nodes.join("; ")));
+    }
+    if !idle.cpu_nodes.is_empty() {
+        lines.push(format!("Idle CPUs: all on {}{more}", idle.cpu_nodes));
+    }
+    lines
 }
 
 fn known(text: Option<String>) -> String {
@@ -168,7 +196,7 @@ fn known(text: Option<String>) -> String {
 }
 
 fn percent(part: f64, whole: f64) -> String {
-    format!("{:.2}%", if whole > 0.0 { 100.0 * part / whole } else { 0.0 })
+    if whole > 0.0 { format!("{:.2}%", 100.0 * part / whole) } else { known(None) }
 }
 
 /// In powers of 1,024.

@@ -9,6 +9,8 @@ use muster_proto::measures::cpu_ms;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::idle_parts::IdleParts;
+use super::measured::{is_cpu_time_complete, is_memory_lower_bound, used_mem_bytes};
 use crate::records::Job;
 
 /// A shorter run says too little about what a job needs.
@@ -27,8 +29,16 @@ pub struct Efficiency {
     pub allocated_cpu_s: u64,
     /// User and system time of all steps.
     pub used_cpu_ms: Option<u64>,
-    /// The largest step: the sum of the peaks of its tasks.
+    /// Whether tasks are missing from `used_cpu_ms`.
+    pub is_cpu_lower_bound: bool,
+    /// The peak of the largest run on all its nodes, without cached files.
     pub used_mem_bytes: Option<u64>,
+    /// Whether a run may have needed more than `used_mem_bytes`.
+    pub is_mem_lower_bound: bool,
+    /// Whether GPUs are missing from `gpu_load`.
+    pub has_unmeasured_gpus: bool,
+    /// Empty for several runs.
+    pub idle: IdleParts,
     /// The GPUs of one run.
     pub gpus: u64,
     /// The mean load of the GPUs that were measured, from 0 to 1.
@@ -59,13 +69,18 @@ impl Efficiency {
         let profiles = || runs.iter().filter_map(|job| profile(job));
         let gpu_measured_ms: u64 = profiles().map(|it| it.total().gpu_measured_ms).sum();
         let gpu_busy_ms: u64 = profiles().map(|it| it.total().gpu_busy_ms).sum();
-        let with_memory = profiles().filter(|it| it.gpu_capacity_mib != 0);
+        let with_memory = profiles().filter(|it| it.total().gpu_mem_mib.is_some());
+        let only_profile = if runs.len() == 1 { profiles().next() } else { None };
         let measured = runs.iter().filter(|job| used_cpu_ms(job).is_some());
         let mut all = Self {
             elapsed_s: runs.iter().map(|job| job.info.run_ms / 1_000).max().unwrap_or(0),
             allocated_cpu_s: measured.map(|job| job.info.run_ms / 1_000 * u64::from(job.info.num_cpus)).sum(),
             used_cpu_ms: runs.iter().filter_map(|job| used_cpu_ms(job)).reduce(u64::saturating_add),
             used_mem_bytes: runs.iter().filter_map(|job| used_mem_bytes(job)).max(),
+            is_cpu_lower_bound: !runs.iter().all(|job| is_cpu_time_complete(job)),
+            is_mem_lower_bound: runs.iter().any(|job| is_memory_lower_bound(job)),
+            has_unmeasured_gpus: runs.iter().any(|job| profile(job).map_or(0, |it| u64::from(it.gpus)) < gpus(job)),
+            idle: only_profile.map(IdleParts::of).unwrap_or_default(),
             gpus: runs.first().map_or(0, |job| gpus(job)),
             gpu_load: (gpu_measured_ms != 0).then(|| gpu_busy_ms as f64 / gpu_measured_ms as f64),
             gpu_mem_mib: with_memory.map(|it| (it.peak_gpu_mem_mib, it.gpu_capacity_mib)).max(),
@@ -214,12 +229,6 @@ pub(super) fn gpus(job: &Job) -> u64 {
 pub(super) fn used_cpu_ms(job: &Job) -> Option<u64> {
     let measured = steps(job).filter(|(step, _)| !step.usage.measures.is_empty());
     measured.map(|(step, _)| cpu_ms(&step.usage)).reduce(u64::saturating_add)
-}
-
-/// Steps may run at the same time, which only the samples show.
-pub(super) fn used_mem_bytes(job: &Job) -> Option<u64> {
-    let sampled = profile(job).map(|it| it.total().mem_mib << 20);
-    steps(job).filter_map(|(step, _)| resident_bytes(step)).chain(sampled).max()
 }
 
 /// The most memory that it has used on one node.

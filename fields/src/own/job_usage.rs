@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::efficiency::{Advice, Efficiency, gpus, profile};
+use super::measured::{is_cpu_time_complete, is_memory_lower_bound, used_mem_bytes};
 use super::use_over_time::UseOverTime;
 use crate::records::{Job, Run};
 
@@ -32,8 +33,12 @@ pub struct JobUsage {
     allocated_cpu_s: u64,
     /// The sum of the steps.
     used_cpu_ms: Option<u64>,
-    /// The largest value of a step.
+    /// Whether tasks are missing from `used_cpu_ms`, because their nodes have not reported.
+    is_cpu_lower_bound: bool,
+    /// The peak on all nodes together, without cached files.
     used_mem_bytes: Option<u64>,
+    /// Whether the job may have needed more than `used_mem_bytes`, for example between two samples.
+    is_mem_lower_bound: bool,
     /// As far as its nodes have reported it.
     energy: Option<UsedEnergy>,
     /// Whether the job and all its steps have ended.
@@ -97,6 +102,7 @@ impl JobUsage {
         let live = live.iter().map(|it| ((it.step_id, &*it.node), it)).collect();
         let steps: Vec<_> =
             Run::lines(job.clone(), false, |_| true).iter().filter_map(|run| StepUsage::of(run, &live)).collect();
+        let lacks_nodes = steps.iter().any(|step| !step.unmeasured_nodes.is_empty());
         let (info, elapsed_s) = (&job.info, job.info.run_ms / 1_000);
         Self {
             job_id: job.row.job_id,
@@ -110,7 +116,9 @@ impl JobUsage {
             elapsed_s,
             allocated_cpu_s: elapsed_s.saturating_mul(info.num_cpus.into()),
             used_cpu_ms: steps.iter().filter_map(|step| step.used_cpu_ms).reduce(u64::saturating_add),
-            used_mem_bytes: steps.iter().filter_map(|step| step.used_mem_bytes).max(),
+            used_mem_bytes: steps.iter().filter_map(|step| step.used_mem_bytes).chain(used_mem_bytes(job)).max(),
+            is_cpu_lower_bound: lacks_nodes || (job.row.end_ms != 0 && !is_cpu_time_complete(job)),
+            is_mem_lower_bound: is_memory_lower_bound(job),
             energy: job.energy().map(Into::into),
             is_complete: job.row.end_ms != 0 && steps.iter().all(|step| step.exit_code.is_some()),
             steps,

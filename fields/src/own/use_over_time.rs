@@ -4,6 +4,8 @@ use muster_proto::durable::{Profile, ProfileInterval};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::idle_parts::IdleParts;
+
 /// What a run has used in each interval since its start. Null means not measured.
 #[derive(Serialize, JsonSchema)]
 pub(super) struct UseOverTime {
@@ -23,8 +25,9 @@ pub(super) struct UseOverTime {
     mean_gpu_percent: Option<f64>,
     /// The GPUs whose load was measured.
     measured_gpus: u32,
-    /// The measured GPUs that had no load in any sample.
+    /// The measured GPUs that had no load and no change of memory in any sample.
     idle_gpus: u32,
+    idle: IdleParts,
 }
 
 impl UseOverTime {
@@ -43,6 +46,7 @@ impl UseOverTime {
             mean_gpu_percent: gpu_percent(&profile.total()),
             measured_gpus: profile.gpus,
             idle_gpus: profile.idle_gpus,
+            idle: IdleParts::of(profile),
         }
     }
 }

@@ -7,7 +7,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::account_tree::AccountTree;
-use super::efficiency::{gpus, profile, used_cpu_ms, used_mem_bytes};
+use super::efficiency::{gpus, profile, used_cpu_ms};
+use super::measured::{is_cpu_time_complete, used_mem_bytes};
 use crate::records::Job;
 
 const ROOT: &str = "root";
@@ -45,7 +46,7 @@ pub struct WasteRow {
     pub idle_cpu_hours: Option<f64>,
     /// Allocated.
     pub mem_gib_hours: f64,
-    /// The part of `mem_gib_hours` above the peak of each run.
+    /// The part of `mem_gib_hours` above the measured peak of each run.
     pub unused_mem_gib_hours: Option<f64>,
     /// The job with the most idle GPU hours, or else with the most idle CPU hours.
     pub worst_job: String,
@@ -101,8 +102,11 @@ impl WasteRow {
         let mem_gib = job.info.mem_mib as f64 / 1_024.0;
         let measured = profile(job).map(|it| it.total()).filter(|it| it.gpu_measured_ms != 0);
         let idle_gpu_hours = measured.map(|it| it.gpu_measured_ms.saturating_sub(it.gpu_busy_ms) as f64 / MS_IN_HOUR);
-        let idle_cpu_hours = used_cpu_ms(job).map(|ms| (cpu_hours - ms as f64 / MS_IN_HOUR).max(0.0));
-        let unused_gib = used_mem_bytes(job).map(|bytes| (mem_gib - bytes as f64 / f64::from(1 << 30)).max(0.0));
+        // The share of a node that has not reported is unknown, and not idle.
+        let (cpu_ms, mem_bytes) =
+            if is_cpu_time_complete(job) { (used_cpu_ms(job), used_mem_bytes(job)) } else { (None, None) };
+        let idle_cpu_hours = cpu_ms.map(|ms| (cpu_hours - ms as f64 / MS_IN_HOUR).max(0.0));
+        let unused_gib = mem_bytes.map(|bytes| (mem_gib - bytes as f64 / f64::from(1 << 30)).max(0.0));
         self.runs += 1;
         self.gpu_hours += hours * gpus(job) as f64;
         self.measured_gpu_hours += measured.map_or(0.0, |it| it.gpu_measured_ms as f64 / MS_IN_HOUR);

@@ -16,6 +16,7 @@ export interface OverTime {
   mean_gpu_percent: number | null;
   measured_gpus: number;
   idle_gpus: number;
+  idle?: { gpus: { node: string; indices: number[] }[]; cpu_nodes: string; may_have_more: boolean };
 }
 
 const GIB_FROM_MIB = 8_192;
@@ -30,7 +31,7 @@ export function UseCharts({ use, cpus, memMib }: { use: OverTime; cpus: number; 
     const isLarge = peakOf(values) >= GIB_FROM_MIB;
     const unit = isLarge ? 1024 : 1;
     const scaled = values.map((it) => it && it / unit);
-    return chart(`${title}, ${isLarge ? "GiB" : "MiB"}`, "Peak", scaled, givenMib / unit);
+    return chart(`${title}, ${isLarge ? "GiB" : "MiB"}`, "Highest sample", scaled, givenMib / unit);
   };
   const chart = (title: string, label: string, values: Values, limit: number, limitLabel = "Allocated") => {
     if (values.every((it) => it === null)) return null;

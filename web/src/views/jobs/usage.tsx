@@ -40,6 +40,8 @@ interface Usage extends Measures {
   advice: Advice[];
   time_limit_s: number | null;
   is_complete: boolean;
+  is_cpu_lower_bound?: boolean;
+  is_mem_lower_bound?: boolean;
   steps: Step[];
 }
 
@@ -66,7 +68,7 @@ const COLUMNS: Column<Step>[] = [
   number("CPUs", (step) => step.cpus, count, MINOR),
   number("Elapsed", (step) => step.elapsed_s, duration),
   number("CPU time", cpuSeconds, duration, MINOR),
-  number("Peak memory", (step) => step.used_mem_bytes, bytes, MINOR),
+  number("Memory, at least", (step) => step.used_mem_bytes, bytes, MINOR),
   text("Exit code", (step) => step.exit_code, MINOR),
 ];
 
@@ -86,10 +88,21 @@ export function JobUsage({ id, isLive, isOwn }: { id: string; isLive: boolean; i
         <>
           <div class="tiles">
             <Gauge title="Time used" part={usage.elapsed_s} whole={usage.time_limit_s ?? Infinity} format={duration} />
-            <Gauge title="CPUs used, on average" part={meanCpus(usage)} whole={usage.cpus} format={count} />
-            <Gauge title="Peak memory" part={usage.used_mem_bytes} whole={usage.mem_mib * 2 ** 20} format={bytes} />
+            <Gauge
+              title={`CPUs used, on average${usage.is_cpu_lower_bound ? " at least" : ""}`}
+              part={meanCpus(usage)}
+              whole={usage.cpus}
+              format={count}
+            />
+            <Gauge
+              title={`Peak memory${usage.is_mem_lower_bound ? ", at least" : ""}`}
+              part={usage.used_mem_bytes}
+              whole={usage.mem_mib * 2 ** 20}
+              format={bytes}
+            />
             {usage.gpus > 0 && <GpuLoad {...usage} />}
           </div>
+          {usage.over_time && <IdleParts {...usage.over_time} />}
           {usage.advice.length > 0 && <NextTime id={id} advice={usage.advice} isOwn={isOwn} />}
           {usage.over_time && <UseCharts use={usage.over_time} cpus={usage.cpus} memMib={usage.mem_mib} />}
           {usage.energy && <p class="note grey">Energy used: {energyOf(usage)}</p>}
@@ -153,6 +166,14 @@ function NextTime({ id, advice, isOwn }: { id: string; advice: Advice[]; isOwn: 
       ))}
     </Card>
   );
+}
+
+function IdleParts({ idle }: OverTime) {
+  if (!idle) return null;
+  const parts = idle.gpus.map(({ node, indices }) => `GPU ${indices.join(", ")} of ${node}`);
+  if (idle.cpu_nodes) parts.push(`its CPUs on ${idle.cpu_nodes}`);
+  if (idle.may_have_more) parts.push("and perhaps more");
+  return parts.length ? <p class="note amber">Idle since the start of the job: {parts.join("; ")}.</p> : null;
 }
 
 function Unmeasured({ steps }: { steps: Step[] }) {
