@@ -36,7 +36,7 @@ export const killLeader = () => void sh("eventually 30 do_all_vote; kill_leader 
 export async function picture(page: Page, name: string) {
   if (!process.env.SCREENSHOTS) return;
   const looks = [
-    ["narrow", 375, "light"],
+    ["narrow", 390, "light"],
     ["dark", 1440, "dark"],
     ["wide", 1440, "light"],
   ] as const;
