@@ -34,7 +34,7 @@ expect "Job $cancelled is CANCELLED. / It was cancelled by root. Ask an administ
 expect_match "Job ID: $wasteful / Cluster: plain / User/Group: alice/[a-z]+ / State: COMPLETED .exit code 0. / Nodes: 1 / \
 Cores per node: 4 / CPU Utilized: 00:00:00 / CPU Efficiency: [0-9.]+% of 00:0[0-9:]+ core-walltime / \
 Job Wall-clock time: 00:00:[0-9]+ / Memory Utilized: [0-9.]+ MB .lower bound. / Memory Efficiency: [0-9.]+% of 3.91 GB .3.91 GB/node. / \
-Next time: --cpus-per-task=1\. .* / Next time: --mem=100M\. .* / Next time: --time=00:05:00\. .*" "$(seff "$wasteful" | one_line)"
+Next time: --cpus-per-task=1\. .* / Next time: --time=00:05:00\. .*" "$(seff "$wasteful" | one_line)"
 expect_part 'State: FAILED (3 COMPLETED, 1 FAILED)' "$(seff "$array")"
 expect_part "Array Job ID: ${array}_3" "$(seff "${array}_3")"
 run seff 999

@@ -30,7 +30,7 @@ expect_match 'gres/gpumem=3(G|072M),gres/gpuutil=80' "$(sacct -nP -j "$JOB.batch
   "the peak from before the restart"
 expect_match 'GPUs: 2 / GPU Efficiency: 40.0.% / GPU Memory Utilized: 3.00 GB of 40.00 GB .the fullest GPU.' \
   "$(seff "$JOB" | grep ^GPU | one_line)"
-expect_part 'Next time: --gpus=1. 1 of its 2 GPUs had no load at any time.' "$(seff "$JOB")"
+expect_part 'Next time: --gpus=1. 1 of its 2 GPUs had no load in any sample.' "$(seff "$JOB")"
 expect_part 'Idle GPUs: index 1 on g1' "$(seff "$JOB")"
 expect "alice $JOB true" "$(muster waste --json | jq -r '.users[0] | "\(.name) \(.worst_job) \(.idle_gpu_hours > 0)"')"
 

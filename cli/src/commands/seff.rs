@@ -5,7 +5,7 @@ use muster_dialect::jobid::JobSpec;
 use muster_dialect::options::tables::SEFF;
 use muster_dialect::printable::printable;
 use muster_dialect::time::long;
-use muster_fields::own::{Efficiency, IdleGpusOfNode, IdleParts, JobRecords};
+use muster_fields::own::{Efficiency, IdleGpusOfNode, IdleParts, JobRecords, NextRun};
 use muster_fields::records::Job;
 use muster_fields::request::target;
 use muster_proto::durable::JobTarget;
@@ -121,7 +121,7 @@ fn lines(ids: &str, state: &str, jobs: &[Job]) -> String {
     if jobs.iter().any(|job| !job.status().base.is_finished()) {
         lines.push("WARNING: Efficiency statistics may be misleading for RUNNING jobs.".to_owned());
     }
-    lines.extend(used.advice.iter().map(|it| format!("Next time: {}={}. {}", it.option, it.value, it.why)));
+    lines.extend(of_next_run(&NextRun::of(jobs)));
     lines.join("\n") + "\n"
 }
 
@@ -188,6 +188,16 @@ fn of_idle_parts(idle: &IdleParts) -> Vec<String> {
     if !idle.cpu_nodes.is_empty() {
         lines.push(format!("Idle CPUs: all on {}{more}", idle.cpu_nodes));
     }
+    lines
+}
+
+fn of_next_run(next: &NextRun) -> Vec<String> {
+    let mut lines: Vec<String> =
+        next.advice.iter().map(|it| format!("Next time: {}={}. {}", it.option, it.value, it.why)).collect();
+    if lines.len() > 1 {
+        lines.push(format!("Change them together: {}", next.options()));
+    }
+    lines.extend(next.advice_notes.iter().map(|note| format!("Note: {note}")));
     lines
 }
 

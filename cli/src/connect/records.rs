@@ -45,7 +45,7 @@ impl Client {
 
     /// All that a job id means, from the queue and the history. `None`: there is no such job, or it is hidden.
     pub(crate) async fn job_records(&self, target: &JobTarget, cluster: &str) -> Result<Option<JobRecords>, Refusal> {
-        let list = self.history(JobRecords::question(target)).await?;
+        let list = self.history(ListHistory { with_advice: true, ..JobRecords::question(target) }).await?;
         Ok(JobRecords::of(target, Job::all(list.jobs, list.now_ms, cluster)))
     }
 

@@ -8,6 +8,7 @@ use muster_proto::durable::StepRecord;
 use muster_proto::wire::{JobInfo, JobList, ListHistory};
 use muster_raft_store::ReadError;
 
+use super::advice::advice;
 use super::amendments::Amendments;
 use super::context::DisplayContext;
 use super::imported::with_imported;
@@ -66,16 +67,25 @@ pub(crate) async fn history(
     let rows_max = if request.max_rows == 0 { usize::MAX } else { request.max_rows as usize };
     let list = JobList { index, now_ms: context.now_ms, ..JobList::default() };
     let in_detail = request.in_detail;
+    let advice = advice(member, request, jobs.iter().map(|(job, steps)| listed(&context, job, steps.clone(), true)));
     let rows = jobs.into_iter().take(rows_max).map(move |(job, steps)| {
-        let steps = steps.into_iter().map(|step| with_resources(&context, &job, step)).collect();
-        let mut info = with_imported(JobInfo { steps, ..info(&context, &job) });
-        let shown = info.row.as_mut().and_then(|row| row.attempts.last_mut());
-        if in_detail && let Some((shown, stored)) = shown.zip(job.newest_attempt()) {
-            shown.profile.clone_from(&stored.profile);
+        let mut info = listed(&context, &job, steps, in_detail);
+        if let Some((_, advice)) = advice.as_ref().filter(|(sluid, _)| *sluid == job.sluid()) {
+            info.advice.clone_from(advice);
         }
         info
     });
     Ok((rows, list))
+}
+
+fn listed(context: &DisplayContext, job: &Job, steps: Vec<StepRecord>, in_detail: bool) -> JobInfo {
+    let steps = steps.into_iter().map(|step| with_resources(context, job, step)).collect();
+    let mut info = with_imported(JobInfo { steps, ..info(context, job) });
+    let shown = info.row.as_mut().and_then(|row| row.attempts.last_mut());
+    if in_detail && let Some((shown, stored)) = shown.zip(job.newest_attempt()) {
+        shown.profile.clone_from(&stored.profile);
+    }
+    info
 }
 
 /// The last run of each job. A requeued job has several.

@@ -4,6 +4,7 @@
 
 mod accounting;
 mod adoptions;
+mod advice;
 mod allocation;
 mod amendments;
 mod audit;

@@ -10,7 +10,8 @@ use muster_proto::wire::NodeMeasures;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::efficiency::{Advice, Efficiency, gpus, profile};
+use super::advice::NextRun;
+use super::efficiency::{gpus, profile};
 use super::measured::{is_cpu_time_complete, is_memory_lower_bound, used_mem_bytes};
 use super::use_over_time::UseOverTime;
 use crate::records::{Job, Run};
@@ -45,8 +46,8 @@ pub struct JobUsage {
     is_complete: bool,
     /// Null: no node has taken a sample.
     over_time: Option<UseOverTime>,
-    /// What to request next time. Only for a job that has ended.
-    advice: Vec<Advice>,
+    #[serde(flatten)]
+    next_run: NextRun,
     steps: Vec<StepUsage>,
 }
 
@@ -111,7 +112,7 @@ impl JobUsage {
             mem_mib: info.mem_mib,
             gpus: gpus(job),
             over_time: (!whole.intervals.is_empty()).then(|| UseOverTime::of(&whole, job.start_ms())),
-            advice: Efficiency::of(std::slice::from_ref(job)).advice,
+            next_run: NextRun::of(std::slice::from_ref(job)),
             time_limit_s: Some(info.effective_time_limit_s).filter(|limit| *limit != u32::MAX),
             elapsed_s,
             allocated_cpu_s: elapsed_s.saturating_mul(info.num_cpus.into()),

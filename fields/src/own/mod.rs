@@ -3,6 +3,7 @@
 //! The names of their fields are released keys. Their comments become the descriptions of the OpenAPI document.
 
 mod account_tree;
+mod advice;
 mod audit;
 pub mod automation;
 mod configuration;
@@ -32,9 +33,10 @@ mod why;
 mod why_ended;
 
 pub use account_tree::AccountTree;
+pub use advice::{NextRun, advise};
 pub use audit::{AuditEntry, why_refused};
 pub use configuration::{ConfigVersion, HostFiles, differing, same_files};
-pub use efficiency::{Advice, Efficiency};
+pub use efficiency::Efficiency;
 pub use fence::{FENCE_WHY_BYTES_MAX, Fence, Fences, fence_request};
 pub use holders::{Holder, WaitsFor, holders};
 pub use idle_gpus::{IdleGpuRow, IdleGpus, UnknownGpus};

@@ -7,7 +7,7 @@ use muster_dialect::state::{JobState, Reason};
 use muster_dialect::time::long;
 use muster_proto::durable::{EndCause, FailedTask, FaultKind, MemoryLimit, StepProgress};
 
-use super::efficiency::Efficiency;
+use super::advice::NextRun;
 use super::measured::{Shortage, shortage};
 use super::mentions::Mentions;
 use crate::records::{Job, Run, RunStep};
@@ -180,8 +180,15 @@ fn out_of_memory(job: &Job) -> Option<String> {
 }
 
 fn request_more(job: &Job) -> String {
-    let advice = Efficiency::of(std::slice::from_ref(job)).advice;
-    advice.first().map_or_else(String::new, |it| format!(" Request more, for example {}={}.", it.option, it.value))
+    let next = NextRun::of(std::slice::from_ref(job));
+    let mut text = String::new();
+    if !next.advice.is_empty() {
+        text = format!(" Request more, for example {}.", next.options());
+    }
+    for note in &next.advice_notes {
+        text += &format!(" {note}");
+    }
+    text
 }
 
 fn cancelled(job: &Job, canceller: Option<&str>) -> String {
@@ -238,6 +245,7 @@ fn has_failed_by_itself(step: &StepProgress) -> bool {
 #[cfg(test)]
 mod tests {
     use muster_proto::durable::LaunchError;
+    use muster_proto::wire::Advice;
 
     use super::super::testing::{add_step, ended};
     use super::*;
@@ -300,10 +308,14 @@ mod tests {
 
     #[test]
     fn a_limit_is_named_with_the_value_to_request() {
-        let timeout = text(JobState::Timeout, |job| job.row.reason = Reason::TimeLimit.code().into());
+        let timeout = text(JobState::Timeout, |job| {
+            job.row.reason = Reason::TimeLimit.code().into();
+            job.info.advice =
+                vec![Advice { option: "--time".to_owned(), value: "02:00:00".to_owned(), ..Advice::default() }];
+        });
         assert_eq!(timeout, "It reached its time limit of 01:00:00. Request more, for example --time=02:00:00.");
         let memory = text(JobState::OutOfMemory, |job| _ = add_step(job, 1, 4_500));
-        let expected = "It ran out of memory: the job had 4000M on the node, and needed more. Request more, for example --mem=8000M.";
+        let expected = "It ran out of memory: the job had 4000M on the node, and needed more.";
         assert_eq!(memory, expected);
     }
 

@@ -24,7 +24,7 @@ pub(super) async fn view(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 pub(super) async fn why(call: &mut RestCall) -> Result<Answer, Problem> {
-    let records = records(call).await?;
+    let records = advised_records(call).await?;
     let question = WhyJob { target: Some(target(call)?) };
     let of_queue = match call.ask(Body::WhyJob(question), &format!("Unable to query JobId={}", call.name)).await {
         Ok(Reply::JobWhy(why)) => Some(why),
@@ -39,8 +39,15 @@ pub(super) async fn why(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 pub(super) async fn usage(call: &mut RestCall) -> Result<Answer, Problem> {
-    let question =
-        |targets| Body::ListHistory(ListHistory { targets, packed: true, in_detail: true, ..ListHistory::default() });
+    let question = |targets| {
+        Body::ListHistory(ListHistory {
+            targets,
+            packed: true,
+            in_detail: true,
+            with_advice: true,
+            ..ListHistory::default()
+        })
+    };
     let job = named_job(call, question).await?;
     if !call.flag("live")? {
         return Ok(Answer::own(&JobUsage::of(&job, &[], &[])));
@@ -75,8 +82,16 @@ pub(super) async fn waste(call: &mut RestCall) -> Result<Answer, Problem> {
 
 /// All that the id in the path means.
 pub(super) async fn records(call: &RestCall) -> Result<JobRecords, Problem> {
+    list_records(call, false).await
+}
+
+async fn advised_records(call: &RestCall) -> Result<JobRecords, Problem> {
+    list_records(call, true).await
+}
+
+async fn list_records(call: &RestCall, with_advice: bool) -> Result<JobRecords, Problem> {
     let target = target(call)?;
-    let question = ListHistory { packed: true, ..JobRecords::question(&target) };
+    let question = ListHistory { packed: true, with_advice, ..JobRecords::question(&target) };
     let jobs = call.ask_for_jobs(Body::ListHistory(question), &format!("Unable to query JobId={}", call.name)).await?;
     let records = call.in_background(move || with_all(&jobs, |jobs| JobRecords::of(&target, jobs.collect())));
     let missing = format!("There is no job {}, or you may not see it", call.name);

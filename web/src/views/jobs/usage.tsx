@@ -4,9 +4,9 @@ import { useQuery } from "../../api/query";
 import { type Column, MINOR, number, text } from "../../parts/column";
 import { bytes, count, duration, energy, NONE, percent } from "../../parts/format";
 import { Card, Gauge, Loaded, Meter, Tile } from "../../parts/layout";
-import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
 import { JobState } from "./job";
+import { type NextRun, NextTime } from "./next-time";
 import { type OverTime, UseCharts } from "./over-time";
 
 interface Measures {
@@ -27,34 +27,15 @@ interface Step extends Measures {
   unmeasured_nodes?: string;
 }
 
-interface Advice {
-  option: string;
-  value: string;
-  amount: number;
-  why: string;
-}
-
-interface Usage extends Measures {
+interface Usage extends Measures, NextRun {
   gpus: number;
   over_time: OverTime | null;
-  advice: Advice[];
   time_limit_s: number | null;
   is_complete: boolean;
   is_cpu_lower_bound?: boolean;
   is_mem_lower_bound?: boolean;
   steps: Step[];
 }
-
-/** The fields of the form "Submit" that take the amount of an advice. */
-const FIELDS: Record<string, string> = {
-  "--time": "time_limit",
-  "--mem": "memory_per_node",
-  "--mem-per-cpu": "memory_per_cpu",
-  "--cpus-per-task": "cpus_per_task",
-  "--ntasks": "tasks",
-  "--gpus": "tres_per_job",
-  "--gpus-per-node": "tres_per_node",
-};
 
 const cpuSeconds = ({ used_cpu_ms }: Measures) => used_cpu_ms && used_cpu_ms / 1000;
 const meanCpus = ({ used_cpu_ms, elapsed_s }: Measures) =>
@@ -103,7 +84,7 @@ export function JobUsage({ id, isLive, isOwn }: { id: string; isLive: boolean; i
             {usage.gpus > 0 && <GpuLoad {...usage} />}
           </div>
           {usage.over_time && <IdleParts {...usage.over_time} />}
-          {usage.advice.length > 0 && <NextTime id={id} advice={usage.advice} isOwn={isOwn} />}
+          <NextTime id={id} next={usage} isOwn={isOwn} />
           {usage.over_time && <UseCharts use={usage.over_time} cpus={usage.cpus} memMib={usage.mem_mib} />}
           {usage.energy && <p class="note grey">Energy used: {energyOf(usage)}</p>}
           {live.data && <Unmeasured steps={usage.steps} />}
@@ -141,30 +122,6 @@ function GpuLoad({ gpus, over_time: use }: Usage) {
       />
       {use.measured_gpus < gpus && <small>{gpus - use.measured_gpus} not measured</small>}
     </Tile>
-  );
-}
-
-function NextTime({ id, advice, isOwn }: { id: string; advice: Advice[]; isOwn: boolean }) {
-  const changes = advice.flatMap(({ option, amount }): [string, number][] =>
-    FIELDS[option] ? [[FIELDS[option], amount]] : [],
-  );
-  const again = (
-    <a class="button" href={link("submit", { from: id, ...Object.fromEntries(changes) })}>
-      Submit again with this advice
-    </a>
-  );
-  return (
-    <Card title="Next time" aside={isOwn && changes.length > 0 && again}>
-      {advice.map(({ option, value, why }) => (
-        <p class="note blue">
-          <b>
-            {option}={value}
-          </b>
-          {": "}
-          {why}
-        </p>
-      ))}
-    </Card>
   );
 }
 
