@@ -122,11 +122,13 @@ interface GaugeProps {
   part: number | null;
   whole: number;
   format: (value: number | null) => string;
+  /** Why `part` is null. */
+  missing?: string;
   href?: string;
 }
 
 /** A tile that shows a part of a whole. */
-export function Gauge({ part, whole, format, ...tile }: GaugeProps) {
+export function Gauge({ part, whole, format, missing = "Not measured", ...tile }: GaugeProps) {
   return (
     <Tile
       {...tile}
@@ -136,7 +138,7 @@ export function Gauge({ part, whole, format, ...tile }: GaugeProps) {
         </>
       }
     >
-      {part === null ? <small>Not measured</small> : <Meter part={part} whole={whole} />}
+      {part === null ? <small>{missing}</small> : <Meter part={part} whole={whole} />}
       {whole === Infinity && <small>No limit</small>}
     </Tile>
   );

@@ -1,7 +1,7 @@
 // One job, one task or component, or all of them. The view is the same while it is in the queue and after that.
 import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
-import { may, mayControl, userName } from "../../api/session";
+import { mayControl, userName } from "../../api/session";
 import { count, duration, time } from "../../parts/format";
 import { Card, Facts, Heading, Loaded } from "../../parts/layout";
 import { Dependencies, NodeLinks } from "../../parts/links";
@@ -32,12 +32,13 @@ function Job({ id, view, first }: { id: string; view: JobView; first: Member }) 
   const states = Object.keys(view.counts);
   const isActive = states.some((it) => ACTIVE.includes(it)) || state === "COMPLETING";
   const isOwn = facts.user === userName();
+  const mayCancel = mayControl(facts.user, facts.account);
   const hasRun = first.start_ms !== null;
   const object = `${kind === "array" ? "whole array" : "job"} ${id}`;
   return (
     <>
       <Heading title={`${TITLES[kind]} ${id}: ${facts.name}`} state={<JobState states={[state]} />}>
-        {mayControl(facts.user, facts.account) && <JobActions {...{ id, object, states }} isHeld={facts.is_held} />}
+        {mayCancel && <JobActions {...{ id, object, states }} isHeld={facts.is_held} />}
         {isOwn && facts.is_batch && kind !== "heterogeneous" && (
           <a class="button" href={link("submit", { from: id })}>
             Edit and submit again
@@ -49,9 +50,7 @@ function Job({ id, view, first }: { id: string; view: JobView; first: Member }) 
       {kind !== "array" && hasRun && facts.output && facts.output !== "/dev/null" && (
         <Output id={id} isActive={isActive} isOwn={isOwn} hasErrors={facts.error_output !== null} />
       )}
-      {kind === "job" && hasRun && (
-        <JobUsage key={state} id={id} isLive={isActive && (isOwn || may("manage_cluster"))} isOwn={isOwn} />
-      )}
+      {kind === "job" && hasRun && <JobUsage key={state} {...{ id, isActive, mayCancel, isOwn }} />}
       <Card title="Details">
         <Facts of={factsOf(view, first)} />
       </Card>

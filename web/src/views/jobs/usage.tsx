@@ -1,11 +1,10 @@
 // What a job has used of what it requested, and its steps.
-import { muster } from "../../api/paths";
-import { useQuery } from "../../api/query";
 import { type Column, MINOR, number, text } from "../../parts/column";
 import { bytes, count, duration, energy, NONE, percent } from "../../parts/format";
 import { Card, Gauge, Loaded, Meter, Tile } from "../../parts/layout";
 import { Table } from "../../parts/table";
 import { JobState } from "./job";
+import { GapNote, type UsageProps, useLive } from "./live";
 import { type NextRun, NextTime } from "./next-time";
 import { type OverTime, UseCharts } from "./over-time";
 
@@ -31,7 +30,6 @@ interface Usage extends Measures, NextRun {
   gpus: number;
   over_time: OverTime | null;
   time_limit_s: number | null;
-  is_complete: boolean;
   is_cpu_lower_bound?: boolean;
   is_mem_lower_bound?: boolean;
   steps: Step[];
@@ -59,12 +57,11 @@ const WITH_ENERGY = [
   number<Step>("Energy", (step) => step.energy?.joules ?? null, energy, { show: energyOf }),
 ];
 
-/** `isLive`: the nodes are asked too. Until they answer, or if that is refused, the controller's own record shows. */
-export function JobUsage({ id, isLive, isOwn }: { id: string; isLive: boolean; isOwn: boolean }) {
-  const live = useQuery<Usage>(isLive && muster(["job", id, "usage"], { live: true }), "often");
-  const recorded = useQuery<Usage>(!live.data && muster(["job", id, "usage"]), "often");
+export function JobUsage(props: UsageProps) {
+  const { id, isOwn } = props;
+  const { query, isLive, gap } = useLive<Usage>(props, "usage", "often");
   return (
-    <Loaded query={live.data ? live : recorded}>
+    <Loaded query={query}>
       {(usage) => (
         <>
           <div class="tiles">
@@ -74,26 +71,23 @@ export function JobUsage({ id, isLive, isOwn }: { id: string; isLive: boolean; i
               part={meanCpus(usage)}
               whole={usage.cpus}
               format={count}
+              missing={gap?.word}
             />
             <Gauge
               title={`Peak memory${usage.is_mem_lower_bound ? ", at least" : ""}`}
               part={usage.used_mem_bytes}
               whole={usage.mem_mib * 2 ** 20}
               format={bytes}
+              missing={gap?.word}
             />
-            {usage.gpus > 0 && <GpuLoad {...usage} />}
+            {usage.gpus > 0 && <GpuLoad {...usage} missing={gap?.word} />}
           </div>
           {usage.over_time && <IdleParts {...usage.over_time} />}
           <NextTime id={id} next={usage} isOwn={isOwn} />
           {usage.over_time && <UseCharts use={usage.over_time} cpus={usage.cpus} memMib={usage.mem_mib} />}
           {usage.energy && <p class="note grey">Energy used: {energyOf(usage)}</p>}
-          {live.data && <Unmeasured steps={usage.steps} />}
-          {!usage.is_complete && !live.data && (!isLive || !!live.error) && (
-            <p class="note grey">
-              CPUs and memory count only the steps that have ended. The job's owner, root and SlurmUser also see running
-              steps.
-            </p>
-          )}
+          {isLive && <Unmeasured steps={usage.steps} />}
+          <GapNote gap={gap} />
           <Card title="Steps">
             <Table columns={usage.energy ? WITH_ENERGY : COLUMNS} rows={usage.steps} empty="No step has started." />
           </Card>
@@ -103,12 +97,12 @@ export function JobUsage({ id, isLive, isOwn }: { id: string; isLive: boolean; i
   );
 }
 
-function GpuLoad({ gpus, over_time: use }: Usage) {
+function GpuLoad({ gpus, over_time: use, missing = "Not measured" }: Usage & { missing?: string }) {
   const load = use?.mean_gpu_percent ?? null;
   if (!use || load === null) {
     return (
       <Tile title="GPU load, on average" value={NONE}>
-        <small>Not measured</small>
+        <small>{missing}</small>
       </Tile>
     );
   }
