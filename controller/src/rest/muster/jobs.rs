@@ -2,7 +2,7 @@
 
 use muster_dialect::errno;
 use muster_fields::Problem;
-use muster_fields::own::{JobRecords, JobUsage, JobView, Waste, Why, explain};
+use muster_fields::own::{JobEfficiency, JobRecords, JobUsage, JobView, Waste, Why, explain};
 use muster_fields::records::{Job, PackedJobs};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::reply::Body as Reply;
@@ -55,6 +55,20 @@ pub(super) async fn usage(call: &mut RestCall) -> Result<Answer, Problem> {
     let mut live = measure(call, MeasureJobs { sluids: vec![job.row.sluid] }).await?;
     let live = live.jobs.remove(&job.row.sluid).unwrap_or_default();
     Ok(Answer::own(&JobUsage::of(&job, &live.measures, live.profile.as_slice())))
+}
+
+pub(super) async fn efficiency(call: &mut RestCall) -> Result<Answer, Problem> {
+    let wants_live = call.flag("live")?;
+    let mut records = advised_records(call).await?;
+    let live = match records.live_question() {
+        Some(question) if wants_live => measure(call, question).await?,
+        _ => LiveUse::default(),
+    };
+    let answer = move || {
+        let unmeasured_nodes = records.add_live(live);
+        Answer::own(&JobEfficiency::of(&records, unmeasured_nodes))
+    };
+    call.in_background(answer).await
 }
 
 async fn measure(call: &RestCall, question: MeasureJobs) -> Result<LiveUse, Problem> {

@@ -1,6 +1,6 @@
 //! The operations below `/muster/v1`.
 
-use muster_fields::own::{IdleGpus, JobUsage, JobView, Topology, Waste, Why, doctor::Report};
+use muster_fields::own::{IdleGpus, JobEfficiency, JobUsage, JobView, Topology, Waste, Why, doctor::Report};
 
 use super::change::Changed;
 use super::{
@@ -9,6 +9,7 @@ use super::{
 };
 use crate::rest::operation::{Operation, Parameter, operation};
 
+const LIVE: Parameter = ("live", "true: ask the nodes about the running steps. Only for users who may cancel the job.");
 const UNTIL: Parameter = ("until", "Seconds since the epoch. The default is now.");
 
 pub(in crate::rest) static OPERATIONS: &[Operation] = &[
@@ -58,7 +59,10 @@ operation!(GET "muster/node/{node_name}/events" node_jobs::events, "List the tim
 operation!(POST "muster/node/{node_name}/confirm-dead" nodes::confirm_dead, "Confirm that a lost node is off, and release its jobs")
     .own_body::<nodes::Confirmation>()
     .own_answer::<Changed>(),
-operation!(GET "muster/job/{job_id}/usage" jobs::usage, "Read the steps of a job, and what they have used").query(&[("live", "true: ask the nodes about the running steps. Only for users who may cancel the job.")]).own_answer::<JobUsage>().list("steps"),
+operation!(GET "muster/job/{job_id}/usage" jobs::usage, "Read the steps of a job, and what they have used").query(&[LIVE]).own_answer::<JobUsage>().list("steps"),
+operation!(GET "muster/job/{job_id}/efficiency" jobs::efficiency, "Read what a job or a whole array has used, as seff does")
+    .query(&[LIVE])
+    .own_answer::<JobEfficiency>(),
 operation!(GET "muster/external-jobs" external::list, "List the external jobs that were submitted with await_release").own_answer::<external::ExternalJobs>().list("jobs"),
 operation!(POST "muster/external-job/{job_id}/release" external::release, "End an external job, and free its resources").own_body::<external::Release>().own_answer::<Changed>(),
 operation!(GET "muster/limits" accounts::limits, "List the limits of a user, with their use").query(&[("user", "A name. The default is the caller.")]).own_answer::<accounts::UserLimits>().list("limits"),

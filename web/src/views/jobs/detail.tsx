@@ -8,6 +8,7 @@ import { Dependencies, NodeLinks } from "../../parts/links";
 import { resourcesText } from "../../parts/resources";
 import { link } from "../../parts/route";
 import { JobActions } from "./actions";
+import { ArrayUsage } from "./array-usage";
 import { ACTIVE, JobState } from "./job";
 import { Attempts, Members } from "./members";
 import { Output } from "./output";
@@ -46,6 +47,7 @@ function Job({ id, view, first }: { id: string; view: JobView; first: Member }) 
         )}
       </Heading>
       <Why key={`${states.join()} ${first.reason}`} id={id} view={view} reason={first.reason} isActive={isActive} />
+      {kind === "array" && <ArrayUsage key={state} {...{ id, isActive, mayCancel, isOwn }} />}
       {kind !== "job" && <Members id={id} view={view} />}
       {kind !== "array" && hasRun && facts.output && facts.output !== "/dev/null" && (
         <Output id={id} isActive={isActive} isOwn={isOwn} hasErrors={facts.error_output !== null} />
