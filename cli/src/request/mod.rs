@@ -51,4 +51,6 @@ pub(crate) use variables::{MEMORY_VARIABLES, forget_memory, name_memory};
 pub(crate) use x11::X11Forwarding;
 
 #[cfg(test)]
+mod advice_tests;
+#[cfg(test)]
 mod tests;
