@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::raw;
+pub(crate) use muster_fields::request::Export;
 use thiserror::Error;
 
 /// Largest environment that is sent, bytes. Linux gives a process 128 KiB a string, 2 MiB in all by default.
@@ -17,71 +18,6 @@ pub(crate) enum ExportError {
     /// Above [`ENVIRONMENT_BYTES_MAX`].
     #[error("the environment is larger than {ENVIRONMENT_BYTES_MAX} bytes")]
     TooLarge,
-}
-
-/// The value of `--export`.
-#[derive(Clone, Debug, PartialEq, Eq, Default)]
-pub(crate) enum Export {
-    /// Everything.
-    #[default]
-    All,
-    /// Only `SLURM_*`: the node makes a login environment under it.
-    None,
-    /// Only `SLURM_*`, and nothing else.
-    Nil,
-    /// These, and `SLURM_*`; with `all`, everything else too.
-    Names {
-        /// `ALL,` was among them.
-        all: bool,
-        /// `NAME` or `NAME=VALUE`.
-        names: Vec<(String, Option<String>)>,
-    },
-}
-
-impl Export {
-    /// Reads the option's value. Values may be quoted, so that they can hold commas.
-    #[must_use]
-    pub(crate) fn parse(text: &str) -> Self {
-        match text.to_ascii_uppercase().as_str() {
-            "ALL" | "" => return Self::All,
-            "NONE" => return Self::None,
-            "NIL" => return Self::Nil,
-            _ => {}
-        }
-        let mut all = false;
-        let mut names = Vec::new();
-        for word in words(text) {
-            match word.split_once('=') {
-                _ if word.eq_ignore_ascii_case("ALL") => all = true,
-                Some((name, value)) => names.push((name.to_owned(), Some(value.to_owned()))),
-                None => names.push((word, None)),
-            }
-        }
-        Self::Names { all, names }
-    }
-
-    /// Whether the node is to make a login environment under what is sent.
-    #[must_use]
-    pub(crate) fn wants_login(&self) -> bool {
-        matches!(self, Self::None | Self::Names { all: false, .. })
-    }
-}
-
-/// Splits at commas outside of quotes, and takes the quotes off.
-fn words(text: &str) -> Vec<String> {
-    let mut words = vec![String::new()];
-    let mut quote = None;
-    for c in text.chars() {
-        let word = words.last_mut().expect("it begins with one word and only grows");
-        match (c, quote) {
-            (c, Some(q)) if c == q => quote = None,
-            ('\'' | '"', None) => quote = Some(c),
-            (',', None) => words.push(String::new()),
-            (c, _) => word.push(c),
-        }
-    }
-    words.retain(|word| !word.is_empty());
-    words
 }
 
 /// Environment variables, one value a name.
@@ -133,21 +69,7 @@ impl Variables {
     /// The variables that `export` selects.
     #[must_use]
     pub(crate) fn exported(&self, export: &Export) -> Self {
-        let slurm = |name: &str| name.starts_with("SLURM_");
-        let mut out = match export {
-            Export::All | Export::Names { all: true, .. } => self.clone(),
-            Export::None | Export::Nil | Export::Names { .. } => {
-                Self(self.0.iter().filter(|(name, _)| slurm(name)).map(|(n, v)| (n.clone(), v.clone())).collect())
-            }
-        };
-        if let Export::Names { names, .. } = export {
-            for (name, value) in names {
-                if let Some(value) = value.as_deref().or_else(|| self.get(name)) {
-                    out.set(name, value);
-                }
-            }
-        }
-        out
+        Self(export.select(&self.0))
     }
 
     /// As the wire has it.
