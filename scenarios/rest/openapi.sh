@@ -47,6 +47,9 @@ python3 "$SCENARIOS/lib/check-answers" "$URL" "$(token root)" "$PATH_NAMES" >dif
 404 GET /muster/v1/job/999/why
 200 GET /muster/v1/job/4/why
 200 GET /muster/v1/job/6/script
+200 GET /muster/v1/job/6/draft
+200 POST /muster/v1/draft/check {"draft": {"script": "#!/bin/sh\n#SBATCH -t5", "options": {"time": "6"}}}
+200 POST /muster/v1/draft/submit {"draft": {"script": "#!/bin/sh", "options": {"hold": ""}, "directory": "/tmp"}}
 200 GET /muster/v1/limits?user=alice
 200 POST /muster/v1/config/check {"text": "NoSuchKey=1"}
 END

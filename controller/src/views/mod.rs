@@ -84,7 +84,7 @@ pub(crate) use removed_nodes::removed_nodes_warning;
 pub(crate) use replicas::replicas;
 pub(crate) use report::report;
 pub(crate) use reservation::{info as reservation_info, licenses, reservations};
-pub(crate) use script::script;
+pub(crate) use script::{own_environment, script};
 pub(crate) use shares::shares;
 pub(crate) use stats::stats;
 pub(crate) use step::{step_places, steps};

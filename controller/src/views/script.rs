@@ -1,5 +1,6 @@
 //! The batch script or the environment of a job, for its owner and for administrators.
 
+use bytes::Bytes;
 use muster_dialect::errno;
 use muster_model::cluster::{BlobKey, HistoryFilter, Table, history_key, is_key_of};
 use muster_proto::durable::{JobKind, JobRow, JobSpec, JobTarget};
@@ -46,6 +47,16 @@ pub(crate) fn script(
     let is_stored = stored != Stored::None;
     let text = text.or(is_stored.then(Default::default)).ok_or(Refusal::slurm(errno::ESLURM_JOB_SCRIPT_MISSING))?;
     Ok(Script { text, job_id: job.map_or(target.job_id, |job| job.row.job_id), is_stored })
+}
+
+/// The environment of a job of the user `uid`, if the queue or the history still has it.
+pub(crate) fn own_environment(member: &ReplicaContext, uid: u32, target: &JobTarget) -> Result<Option<Bytes>, Refusal> {
+    let spec = match member.local.read(|cluster| cluster.jobs.get(target.sluid).cloned()) {
+        Some(job) => Some(job.spec().clone()),
+        None => past_spec(member, target)?,
+    };
+    let Some(key) = spec.and_then(|spec| BlobKey::new(uid, &spec.exec.environment?.hash)) else { return Ok(None) };
+    member.local.replica.blob(&key).map_err(|why| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()))
 }
 
 /// Of a run of the job in the history.

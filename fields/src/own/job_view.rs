@@ -100,7 +100,7 @@ impl From<&JobRecords> for JobView {
             counts: records.counts(),
             member_of: (parent != 0 && !records.is_group()).then_some(parent),
             facts: Facts { is_held: records.members().iter().any(is_held), ..facts(first, kind == "array") },
-            request: request(first, tasks(records)),
+            request: request(first, tasks(records, |_| true)),
             jobs: records.members().iter().enumerate().map(member).collect(),
             earlier_attempts: earlier.iter().enumerate().map(member).collect(),
         }
@@ -166,10 +166,10 @@ fn member((position, job): (usize, &Job)) -> Member {
 }
 
 /// The value of `--array`. The history does not keep it, so it is made from the records of the tasks.
-fn tasks(records: &JobRecords) -> String {
+pub(super) fn tasks(records: &JobRecords, is_wanted: fn(&Job) -> bool) -> String {
     let Some(array) = &records.first().spec.array else { return String::new() };
     let mut ids = Vec::new();
-    for job in records.members() {
+    for job in records.members().iter().filter(|job| is_wanted(job)) {
         let waiting = job.row.pending_tasks.iter().flat_map(|it| (it.first..=it.last).step_by(it.step.max(1) as usize));
         ids.extend(waiting.chain(job.row.array_task));
     }

@@ -8,6 +8,7 @@ mod audit;
 pub mod automation;
 mod configuration;
 pub mod doctor;
+pub mod draft;
 mod efficiency;
 mod fence;
 mod holders;

@@ -52,6 +52,7 @@ pub use member::{Amount, Member, Warnings};
 pub use missing_effects::missing_effect;
 pub use option_error::{OptionError, number};
 pub use script_lines::{directory, job_of_script};
+pub(crate) use script_lines::{job_of_options, script_options};
 pub(crate) use table::json_members;
 pub use table::{SALLOC, SBATCH, SRUN, by_key, by_option, options_in};
 pub use target::target;

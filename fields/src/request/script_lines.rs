@@ -18,16 +18,31 @@ use crate::note::Problem;
 /// The job that the lines ask for. Its directory is that of `--chdir`, which may be relative.
 pub fn job_of_script(text: &str, config: &Config, now_ms: u64, zone: fn() -> TimeZone) -> Result<JobSpec, Problem> {
     let refused = |why: String| Problem::new(errno::ESLURM_DATA_CONV_FAILED, why, "#/job/script/");
-    let (parsed, mut job, mut per_node) = (options(text).map_err(refused)?, JobSpec::default(), BTreeMap::new());
+    let (job, errors) = job_of_options(&script_options(text).map_err(refused)?, config, now_ms, zone);
+    errors.first().map_or(Ok(job), |why| Err(refused(format!("#SBATCH {why}"))))
+}
+
+/// The job with the valid options, and the errors of the others.
+pub(crate) fn job_of_options(
+    parsed: &Parsed,
+    config: &Config,
+    now_ms: u64,
+    zone: fn() -> TimeZone,
+) -> (JobSpec, Vec<String>) {
+    let mut job = JobSpec::default();
+    let mut errors = Vec::new();
+    let mut per_node = BTreeMap::new();
     for found in &parsed.options {
         let input = Input { name: found.means(), value: found.value.as_deref(), now_ms, zone };
-        set(&mut job, &input, &parsed, config).map_err(|why| refused(format!("#SBATCH --{}: {why}", input.name)))?;
+        if let Err(why) = set(&mut job, &input, parsed, config) {
+            errors.push(format!("--{}: {why}", input.name));
+        }
         if matches!(input.name, "gres" | "gpus-per-node") {
             per_node.insert(input.name, std::mem::take(&mut job.request.tres_per_node));
         }
     }
     job.request.tres_per_node = per_node.into_values().filter(|it| !it.is_empty()).collect::<Vec<_>>().join(",");
-    Ok(job)
+    (job, errors)
 }
 
 /// Absolute; relative ones start at the current directory.
@@ -39,7 +54,7 @@ pub fn directory(chdir: Option<&str>, current: &str) -> String {
     }
 }
 
-fn options(text: &str) -> Result<Parsed, String> {
+pub(crate) fn script_options(text: &str) -> Result<Parsed, String> {
     script::check(text.as_bytes()).map_err(|why| why.to_string())?;
     let lines = script::directives(text, "#SBATCH").map_err(|why| why.to_string())?;
     let words: Vec<String> = lines.into_iter().flat_map(|(_, words)| words).collect();

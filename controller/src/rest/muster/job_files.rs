@@ -58,9 +58,9 @@ struct OutputLine {
 #[derive(Serialize, JsonSchema)]
 pub(super) struct JobScript {
     /// Null: it is not kept, and its file cannot be read.
-    script: Option<String>,
+    pub(super) script: Option<String>,
     /// The file from which it was read now, because the cluster has not kept it. Null: it is the one that was submitted.
-    read_from: Option<String>,
+    pub(super) read_from: Option<String>,
 }
 
 pub(super) async fn output(call: &mut RestCall) -> Result<Answer, Problem> {
@@ -122,14 +122,17 @@ async fn remark(call: &RestCall, file: OutputFile, modified_ms: u64) -> Result<O
 
 pub(super) async fn script(call: &mut RestCall) -> Result<Answer, Problem> {
     let records = records(call).await?;
-    let job = records.first();
+    Ok(Answer::own(&script_of(call, records.first()).await?))
+}
+
+pub(super) async fn script_of(call: &RestCall, job: &Job) -> Result<JobScript, Problem> {
     let as_text = |bytes: &[u8]| Some(String::from_utf8_lossy(bytes).into_owned());
     for stored in [Stored::None, Stored::Script] {
         let target = JobTarget { sluid: job.row.sluid, job_id: job.row.job_id, ..JobTarget::default() };
         let question = ReadScript { target: Some(target), stored: stored.into() };
         match call.ask(Body::ReadScript(question), &format!("Unable to read the script of JobId={}", call.name)).await {
             Ok(Reply::Script(script)) if !script.text.is_empty() => {
-                return Ok(Answer::own(&JobScript { script: as_text(&script.text), read_from: None }));
+                return Ok(JobScript { script: as_text(&script.text), read_from: None });
             }
             Err(problem)
                 if ![errno::ESLURM_INVALID_JOB_ID, errno::ESLURM_JOB_SCRIPT_MISSING].contains(&problem.error) =>
@@ -148,7 +151,7 @@ pub(super) async fn script(call: &mut RestCall) -> Result<Answer, Problem> {
             answer = JobScript { script: as_text(&part.data), read_from: Some(path) };
         }
     }
-    Ok(Answer::own(&answer))
+    Ok(answer)
 }
 
 async fn read(call: &RestCall, job: &Job, part: ReadFilePart) -> Result<(String, FilePart), Problem> {

@@ -7,6 +7,7 @@ mod check;
 mod configuration;
 mod controllers;
 mod doctor;
+mod draft;
 mod external;
 mod job_files;
 mod jobs;

@@ -1,10 +1,11 @@
 //! The operations below `/muster/v1`.
 
+use muster_fields::own::draft::{Merged, OldDraft};
 use muster_fields::own::{IdleGpus, JobEfficiency, JobUsage, JobView, Topology, Waste, Why, doctor::Report};
 
 use super::change::Changed;
 use super::{
-    accounts, audit, check, configuration, controllers, doctor, external, job_files, jobs, node_jobs, nodes,
+    accounts, audit, check, configuration, controllers, doctor, draft, external, job_files, jobs, node_jobs, nodes,
     queue_history, usage_tree,
 };
 use crate::rest::operation::{Operation, Parameter, operation};
@@ -36,6 +37,14 @@ operation!(GET "muster/job/{job_id}/output" job_files::output, "Read a part of t
     ])
     .own_answer::<job_files::Output>(),
 operation!(GET "muster/job/{job_id}/script" job_files::script, "Read the script of a job").own_answer::<job_files::JobScript>(),
+operation!(GET "muster/job/{job_id}/draft" draft::of_job, "Read an own job as a draft, to submit it again")
+    .own_answer::<OldDraft>(),
+operation!(POST "muster/draft/check" draft::check, "Say where the lines and the options of a draft disagree")
+    .own_body::<draft::DraftForm>()
+    .own_answer::<Merged>(),
+operation!(POST "muster/draft/submit" draft::submit, "Submit a script with options of sbatch")
+    .own_body::<draft::DraftForm>()
+    .own_answer::<draft::SubmittedDraft>(),
 operation!(GET "muster/waste" jobs::waste, "List what users and accounts were given, against what they used")
     .query(&[("since", "Seconds since the epoch. The default gives 7 days."), UNTIL, ("accounts", "Only jobs of these accounts and their sub-accounts.")])
     .own_answer::<Waste>()

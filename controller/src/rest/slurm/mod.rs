@@ -15,4 +15,5 @@ pub(super) use cluster::{PING_MAX, controllers};
 pub(super) use configuration::in_force;
 pub(super) use jobs::{IDS_MAX, named_job};
 pub(super) use jobs::{queried_targets, target_of};
+pub(super) use submit::submit as submit_described;
 pub(super) use table::OPERATIONS;

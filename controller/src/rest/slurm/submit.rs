@@ -4,7 +4,7 @@ use bytes::Bytes;
 use muster_dialect::conf::Config;
 use muster_dialect::errno::{self, SlurmError};
 use muster_dialect::het::COMPONENTS_MAX;
-use muster_dialect::hostlist;
+use muster_dialect::{hostlist, raw};
 use muster_fields::Problem;
 use muster_fields::request::{DescribedJob, Member, Warnings, exclude_across, job_of_script};
 use muster_proto::blob::{self, PART_BYTES_MAX};
@@ -139,11 +139,15 @@ fn names_too_many_nodes(components: &[JobSpec]) -> bool {
         .is_none()
 }
 
-async fn submit(call: &mut RestCall, mut jobs: Vec<DescribedJob>, kind: JobKind) -> Result<Submitted, Problem> {
+pub(in crate::rest) async fn submit(
+    call: &mut RestCall,
+    mut jobs: Vec<DescribedJob>,
+    kind: JobKind,
+) -> Result<Submitted, Problem> {
     let (uid, gid) = owner(call, &jobs[0]).await?;
     let environment: String = jobs[0].environment.iter().flat_map(|variable| [variable, "\0"]).collect();
-    let (script, script_ref) = send_ahead(call, std::mem::take(&mut jobs[0].script), uid).await?;
-    let (environment, environment_ref) = send_ahead(call, environment, uid).await?;
+    let (script, script_ref) = send_ahead(call, std::mem::take(&mut jobs[0].script).into_bytes(), uid).await?;
+    let (environment, environment_ref) = send_ahead(call, raw::bytes(&environment).into_owned(), uid).await?;
     let mut components: Vec<JobSpec> = jobs.into_iter().map(|job| job.spec).collect();
     components.iter_mut().filter(|it| it.name.is_empty()).for_each(|it| DEFAULT_NAME.clone_into(&mut it.name));
     let mut spec = components.remove(0);
@@ -172,7 +176,7 @@ async fn owner(call: &RestCall, job: &DescribedJob) -> Result<(u32, u32), Proble
 }
 
 /// Returns a short text itself. A long one is stored in parts, and its reference is returned.
-async fn send_ahead(call: &RestCall, text: String, uid: u32) -> Result<(Bytes, Option<BlobRef>), Problem> {
+async fn send_ahead(call: &RestCall, text: Vec<u8>, uid: u32) -> Result<(Bytes, Option<BlobRef>), Problem> {
     if text.len() <= PART_BYTES_MAX {
         return Ok((text.into(), None));
     }
