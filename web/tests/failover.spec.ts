@@ -5,7 +5,7 @@ test.beforeEach(() => void sh("eventually 20 do_all_vote"));
 
 test("a submit whose answer is lost is repeated on another controller, and makes one job", async ({ page }) => {
   await logIn(page, "alice", "submit");
-  await page.route("http://127.0.0.1:6830/**/job/submit*", async (route) => {
+  await page.route("http://127.0.0.1:6830/**/draft/submit*", async (route) => {
     expect((await route.fetch()).status()).toBe(200);
     await route.abort();
   });

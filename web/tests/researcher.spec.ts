@@ -74,8 +74,8 @@ test("a job shows whether its GPUs work, while it runs and later, and what to re
     await expect(card(page, chart).locator("canvas")).toBeVisible();
   await picture(page, "job");
   await page.getByRole("link", { name: "Submit again with this advice" }).click();
-  await expect(page.getByLabel("Time limit in minutes")).toHaveValue("5");
-  await expect(page.getByLabel("GRES in all")).toHaveValue("gres/gpu:1");
+  await expect(page.getByLabel("Time limit")).toHaveValue("00:05:00");
+  await expect(page.getByLabel("--gpus")).toHaveValue("1");
   await visit(page, "waste");
   await expect(row(page, "alice").getByRole("link")).toHaveText(job);
   await picture(page, "waste");

@@ -32,7 +32,7 @@ test("a login needs a valid link, survives a reload, and ends with a logout", as
 
 test("the form overrides #SBATCH lines, and the job shows its steps and usage", async ({ page }) => {
   await logIn(page, "alice", "submit");
-  await fill(page, { Partition: "nowhere", "Time limit in minutes": "7", "GPUs per node": "1", "MiB per node": "300" });
+  await fill(page, { Partition: "nowhere", "Time limit": "7", "GPUs per node": "1", "Memory per node": "300" });
   await button(page, "Submit").click();
   await expect(page.getByRole("alert")).toContainText(/invalid partition/i);
   await fill(page, { Partition: "debug", Script: `#!/bin/sh\n#SBATCH -J hello -t 10\n${sh("type -P srun")} hostname` });

@@ -1,114 +1,118 @@
 // Submits a batch script: a new one, or that of an earlier job with its options.
-import { useRef, useState } from "preact/hooks";
-import { request, session } from "../../api/connection";
+import { useEffect, useRef, useState } from "preact/hooks";
+import { messageOf } from "../../api/answer";
+import { request, session, sleep } from "../../api/connection";
 import { muster, slurm } from "../../api/paths";
-import { useQuery } from "../../api/query";
+import { type Query, useQuery } from "../../api/query";
 import { toast } from "../../parts/action";
 import { Field, Form, type Values, valuesOf } from "../../parts/form";
 import { Card, Heading, Loaded } from "../../parts/layout";
 import { link, route } from "../../parts/route";
-import type { JobView } from "./view";
+import { type Draft, draftOf, fieldsOf, FLAG, optionFields } from "./draft";
+
+interface OldDraft {
+  draft: Draft;
+  remarks: string[];
+  has_environment: boolean;
+}
+
+interface Checked {
+  lines: Values;
+  remarks: string[];
+}
 
 interface Submitted {
   job_id: number;
-  job_submit_user_msg: string;
+  message: string;
   warnings: { description: string }[];
 }
 
-interface JobScript {
-  script: string | null;
-  read_from: string | null;
+/** `from` and `old` are the job that is submitted again. */
+interface Editing {
+  start: Values;
+  from?: string;
+  old?: OldDraft;
 }
 
 const EXAMPLE = "#!/bin/bash -l\n#SBATCH --job-name=hello\n#SBATCH --time=10\n\nhostname\n";
-const NUMBERS = {
-  time_limit: "Time limit in minutes",
-  tasks: "Tasks",
-  cpus_per_task: "CPUs per task",
-  memory_per_node: "MiB per node",
+const TYPING_PAUSE_MS = 300;
+/** Other options have a field only if the earlier job had them. */
+const LABELS: Values = {
+  "--job-name": "Name",
+  "--partition": "Partition",
+  "--account": "Account",
+  "--qos": "QOS",
+  "--nodes": "Nodes",
+  "--time": "Time limit",
+  "--ntasks": "Tasks",
+  "--cpus-per-task": "CPUs per task",
+  "--mem": "Memory per node",
+  "--gpus-per-node": "GPUs per node",
+  "--array": "Array",
+  "--output": "Output",
 };
-/** These fields appear only if the earlier job had them. */
-const RARE_NUMBERS = { memory_per_cpu: "MiB per CPU", tasks_per_node: "Tasks per node" };
-const RARE_TEXTS = {
-  tres_per_node: "GRES per node",
-  tres_per_job: "GRES in all",
-  tres_per_task: "GRES per task",
-  constraints: "Constraints",
-  licenses: "Licenses",
-  reservation: "Reservation",
-  standard_output: "Output",
-  standard_error: "Error output",
-};
+const HINTS: Values = { "--time": "minutes, or h:m:s", "--mem": "MiB, or with G" };
 
 /** What was typed, by the parameters of the view. It outlasts a visit to another view. */
-const drafts = new Map<string, Values>();
+const unsent = new Map<string, Editing>();
 
 export function Submit() {
   const { from, ...changes } = route.value.parameters;
-  if (from) return <SubmitAgain key={location.hash} id={from} changes={changes} />;
+  if (from) return <SubmitAgain key={location.hash} from={from} changes={optionFields(changes)} />;
   return (
     <>
       <Heading title="Submit a job" />
-      <Editor start={{ script: EXAMPLE, current_working_directory: session.value?.home }} />
+      <Editor start={{ script: EXAMPLE, directory: session.value?.home }} />
     </>
   );
 }
 
-function SubmitAgain({ id, changes }: { id: string; changes: Values }) {
-  const view = useQuery<JobView>(muster(["job", id], { limit: 0 }), "seldom");
-  const script = useQuery<JobScript>(muster(["job", id, "script"]), "seldom");
-  const data = view.data && script.data && { ...view.data, ...script.data };
+/** The job is read once, because the user's changes are measured against it. */
+function SubmitAgain({ from, changes }: { from: string; changes: Values }) {
+  const [query, setQuery] = useState<Query<OldDraft>>({});
+  useEffect(() => {
+    request<OldDraft>("GET", muster(["job", from, "draft"])).then(
+      (data) => setQuery({ data }),
+      (error: unknown) => setQuery({ error }),
+    );
+  }, []);
   return (
     <>
-      <Heading title={`Submit job ${id} again`} />
-      <Loaded query={{ data, error: view.error ?? script.error }}>
-        {({ request, facts, script, read_from }) => (
-          <>
-            {script === null && <p class="note amber">Its script was not kept, and its file cannot be read.</p>}
-            {read_from && <p class="note amber">Its script was not kept. This is {read_from} as it is now.</p>}
-            <p class="note grey">
-              The form has its usual options. Its environment, its arguments and other options are not copied.{" "}
-              {facts.submit_line && <code>{facts.submit_line}</code>}
-            </p>
-            <Editor start={{ ...changed(request, changes), script: script ?? "" }} />
-          </>
-        )}
+      <Heading title={`Submit job ${from} again`} />
+      <Loaded query={query}>
+        {(old) => <Editor from={from} old={old} start={{ ...fieldsOf(old.draft), environment: FLAG, ...changes }} />}
       </Loaded>
     </>
   );
 }
 
-/** A change of a list of GRES is a number of GPUs. Their type and the other GRES stay. */
-function changed(request: Values, changes: Values): Values {
-  const withGpus = (list = "gres/gpu", count: string) => {
-    const each = (item: string) => {
-      if (!/^gres\/gpu\b/.test(item)) return item;
-      return count === "0" ? [] : `${item.replace(/[:=]\d+$/, "")}:${count}`;
-    };
-    return list.split(",").flatMap(each).join();
-  };
-  const entries = Object.entries(changes).map(([name, value = ""]): [string, string] => [
-    name,
-    name.startsWith("tres_") ? withGpus(request[name], value) : value,
-  ]);
-  return { ...request, ...Object.fromEntries(entries) };
-}
-
-function Editor({ start }: { start: Values }) {
+function Editor(props: Editing) {
   const key = JSON.stringify(route.peek().parameters);
-  const [values] = useState(drafts.get(key) ?? start);
+  const [{ start, from, old }] = useState(unsent.get(key) ?? props);
+  const [values, setValues] = useState(start);
+  const { lines, remarks } = useCheck(values, old?.draft);
   const script = useRef<HTMLTextAreaElement>(null);
-  const keep = () => script.current?.form && drafts.set(key, valuesOf(script.current.form));
+  const keep = () => {
+    if (!script.current?.form) return;
+    const typed = valuesOf(script.current.form);
+    unsent.set(key, { start: typed, from, old });
+    setValues(typed);
+  };
   const readFile = async (file?: File) => {
     if (file && script.current) script.current.value = await file.text();
     keep();
   };
-  const run = async (values: Values) => {
-    await submit(values);
-    drafts.delete(key);
+  const run = async (typed: Values) => {
+    const body = { draft: draftOf(typed), from, before: old?.draft, copies_environment: Boolean(typed.environment) };
+    const { job_id, message, warnings } = await request<Submitted>("POST", muster("draft/submit"), body);
+    unsent.delete(key);
+    toast.value = [`Submitted job ${job_id}.`, message, ...warnings.map((it) => it.description)].join(" ");
+    location.hash = link(["jobs", job_id]);
   };
   return (
     <Form verb="Submit" run={run}>
+      {old?.remarks.map(note)}
+      {old && !old.has_environment && note("Its environment was not kept. Enter the variables that it needs.")}
       <div class="columns" onInput={keep}>
         <Card title="Batch script">
           <textarea
@@ -116,44 +120,60 @@ function Editor({ start }: { start: Values }) {
             name="script"
             aria-label="Script"
             required
-            rows={18}
+            rows={14}
             spellcheck={false}
-            defaultValue={values.script}
+            defaultValue={start.script}
           />
           <Field
             label="Or read it from a file"
             type="file"
             onChange={(it) => void readFile(it.currentTarget.files?.[0])}
           />
+          <Words label="Arguments" name="arguments" start={start} />
+          <Words label="Variables, as NAME=VALUE" name="variables" start={start} />
+          {old?.has_environment && (
+            <Box label={`Use the environment of job ${from}`} name="environment" start={start} />
+          )}
         </Card>
-        <Options values={values} />
+        <Options start={start} lines={lines} />
       </div>
+      {remarks.map(note)}
     </Form>
   );
 }
 
-function Options({ values }: { values: Values }) {
+/** Asks what the lines of the script say, and where they disagree with the fields. */
+function useCheck(values: Values, before?: Draft) {
+  const [checked, setChecked] = useState<Checked>({ lines: {}, remarks: [] });
+  useEffect(() => {
+    const stop = new AbortController();
+    void sleep(TYPING_PAUSE_MS)
+      .then(() => request<Checked>("POST", muster("draft/check"), { draft: draftOf(values), before }, stop.signal))
+      .catch((error: unknown) => ({ lines: {}, remarks: [messageOf(error)] }))
+      .then((answer) => stop.signal.aborted || setChecked(answer));
+    return () => stop.abort();
+  }, [values]);
+  return checked;
+}
+
+function Options({ start, lines }: { start: Values; lines: Values }) {
   const { data } = useQuery<{ partitions: { name: string }[] }>(slurm("partitions", { fields: "name" }), "seldom");
-  const field = (name: string, label: string, more: object = {}) => (
-    <Field label={label} name={name} defaultValue={values[name]} {...more} />
-  );
-  const number = ([name, label]: [string, string]) => field(name, label, { type: "number", min: 0 });
-  const given = (fields: Record<string, string>) => Object.entries(fields).filter(([name]) => values[name]);
+  const names = Object.keys({ ...LABELS, ...start }).filter((name) => name.startsWith("--") && name !== "--hold");
+  const isFlag = (name: string) => start[name] === FLAG;
+  const field = (name: string) => {
+    const line = lines[name.slice(2)];
+    const placeholder = line ? `${line} (script)` : HINTS[name];
+    const list = name === "--partition" ? "partitions" : undefined;
+    return <Field label={LABELS[name] ?? name} defaultValue={start[name]} {...{ name, placeholder, list }} />;
+  };
   return (
-    <Card title="Options" aside="They override #SBATCH lines">
-      {field("current_working_directory", "Working directory", { required: true })}
-      <div class="fields">
-        {field("name", "Name")}
-        {field("partition", "Partition", { list: "partitions" })}
-        {field("account", "Account")}
-        {field("qos", "QOS")}
-        {field("nodes", "Nodes", { placeholder: "2 or 2-4" })}
-        {[...Object.entries(NUMBERS), ...given(RARE_NUMBERS)].map(number)}
-        {!values.tres_per_node && field("gpus", "GPUs per node", { type: "number", min: 1 })}
-        {field("array", "Array", { placeholder: "1-100%10" })}
-        {given(RARE_TEXTS).map(([name, label]) => field(name, label))}
-      </div>
-      <Field label="Submit it held" name="hold" type="checkbox" defaultChecked={Boolean(values.hold)} />
+    <Card title="Options" aside="As on the command line of sbatch">
+      <Field label="Working directory" name="directory" defaultValue={start.directory} required />
+      <div class="fields">{names.filter((name) => !isFlag(name)).map(field)}</div>
+      {names.filter(isFlag).map((name) => (
+        <Box label={name} name={name} start={start} />
+      ))}
+      <Box label="Submit it held" name="--hold" start={start} />
       <datalist id="partitions">
         {data?.partitions.map(({ name }) => (
           <option value={name} />
@@ -163,22 +183,18 @@ function Options({ values }: { values: Values }) {
   );
 }
 
-async function submit({ gpus, hold, current_working_directory: directory = "", ...values }: Values) {
-  const { user, home = "" } = session.peek() ?? {};
-  const current_working_directory = directory.replace(/^~(?=\/|$)/, () => home);
-  if (!current_working_directory.startsWith("/")) throw new Error("The working directory must begin with / or ~.");
-  const isNumber = (name: string) => name in NUMBERS || name in RARE_NUMBERS;
-  const job = {
-    tres_per_node: gpus && `gres/gpu:${gpus}`,
-    ...Object.fromEntries(
-      Object.entries(values).map(([name, value]) => [name, isNumber(name) ? Number(value) : value]),
-    ),
-    current_working_directory,
-    hold: hold && true,
-    environment: ["PATH=/usr/local/bin:/usr/bin:/bin", `HOME=${home}`, `USER=${user}`, `LOGNAME=${user}`],
-  };
-  const answer = await request<Submitted>("POST", slurm("job/submit", { sbatch_lines: true }), { job });
-  const warnings = answer.warnings.map((it) => it.description);
-  toast.value = [`Submitted job ${answer.job_id}.`, answer.job_submit_user_msg, ...warnings].join(" ");
-  location.hash = link(["jobs", answer.job_id]);
+function Box({ label, name, start }: { label: string; name: string; start: Values }) {
+  return <Field label={label} name={name} type="checkbox" value={FLAG} defaultChecked={Boolean(start[name])} />;
 }
+
+/** A word may have a line break, which an input would drop. */
+function Words({ label, name, start }: { label: string; name: string; start: Values }) {
+  return (
+    <label class="field">
+      {label}
+      <textarea name={name} aria-label={label} rows={1} spellcheck={false} defaultValue={start[name]} />
+    </label>
+  );
+}
+
+const note = (text: string) => <p class="note amber">{text}</p>;

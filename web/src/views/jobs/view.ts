@@ -50,8 +50,6 @@ export interface JobView {
   counts: Record<string, number>;
   member_of: number | null;
   facts: JobFacts;
-  /** By the names of a job description. */
-  request: Record<string, string>;
   jobs: Member[];
   earlier_attempts: Member[];
 }
