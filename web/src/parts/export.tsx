@@ -29,8 +29,8 @@ export function Export<T>({
   return <button onClick={() => void save().catch((error) => (toast.value = messageOf(error)))}>Export CSV</button>;
 }
 
-export function download(name: string, text: string) {
-  const href = URL.createObjectURL(new Blob([text], { type: "application/octet-stream" }));
+export function download(name: string, content: string | Blob) {
+  const href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
   Object.assign(document.createElement("a"), { href, download: name }).click();
   setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_MS_MAX);
 }

@@ -49,8 +49,8 @@ function Job({ id, view, first }: { id: string; view: JobView; first: Member }) 
       <Why key={`${states.join()} ${first.reason}`} id={id} view={view} reason={first.reason} isActive={isActive} />
       {kind === "array" && <ArrayUsage key={state} {...{ id, isActive, mayCancel, isOwn }} />}
       {kind !== "job" && <Members id={id} view={view} />}
-      {kind !== "array" && hasRun && facts.output && facts.output !== "/dev/null" && (
-        <Output id={id} isActive={isActive} isOwn={isOwn} hasErrors={facts.error_output !== null} />
+      {kind !== "array" && (hasRun || facts.restarts > 0) && facts.output && facts.output !== "/dev/null" && (
+        <Output id={id} isActive={isActive && hasRun} isOwn={isOwn} hasErrors={facts.error_output !== null} />
       )}
       {kind === "job" && hasRun && <JobUsage key={state} {...{ id, isActive, mayCancel, isOwn }} />}
       <Card title="Details">

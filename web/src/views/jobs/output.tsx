@@ -1,23 +1,13 @@
-// Shows the end of a job's output as text, and follows it while the job runs.
+// Shows a job's output as text, and follows its end while the job runs.
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { request, sleep } from "../../api/connection";
+import { sleep } from "../../api/connection";
 import { isVisible } from "../../api/events";
-import { muster } from "../../api/paths";
 import { Tabs } from "../../parts/filters";
 import { bytes } from "../../parts/format";
 import { Card, Empty, Failure } from "../../parts/layout";
 import { parameter } from "../../parts/route";
-
-/** `text` is the file from the byte `offset` to the byte before `end`. */
-interface Part {
-  path: string;
-  node: string;
-  problem: string | null;
-  text: string;
-  offset: number;
-  end: number;
-  size: number;
-}
+import { asOnTerminal, type OutputFile, type Part, readPart } from "./output-part";
+import { OutputTools } from "./output-tools";
 
 interface OutputProps {
   id: string;
@@ -27,12 +17,18 @@ interface OutputProps {
   hasErrors: boolean;
 }
 
+/** Without `start`, the end of the file is shown. */
+interface TextProps {
+  file: OutputFile;
+  isActive: boolean;
+  start?: number;
+  showFrom: (start?: number) => void;
+}
+
 const PAUSE_MS = 2_000;
 const PART_BYTES = 65_536;
-/** A browser lays out a longer text slowly. Beyond it, following begins again at the end of the file. */
+/** A browser lays out a longer text slowly. Beyond it, a new part replaces the text. */
 const SHOWN_BYTES_MAX = 1_048_576;
-// eslint-disable-next-line no-control-regex -- terminals begin their commands with this character
-const ESCAPE_SEQUENCE = /\x1b\[[0-9;?]*[A-Za-z]/g;
 const STREAMS: [string, string][] = [
   ["", "Output"],
   ["error", "Errors"],
@@ -45,7 +41,7 @@ export function Output({ id, isActive, isOwn, hasErrors }: OutputProps) {
   return (
     <Card title="Output" aside={hasErrors && <Tabs name="stream" label="Stream" options={STREAMS} />}>
       {isOpen ? (
-        <Text key={stream} id={id} stream={stream} isActive={isActive} />
+        <Viewer key={stream} file={{ id, stream }} isActive={isActive} />
       ) : (
         <div class="row">
           <button onClick={() => setOpen(true)}>Read the output</button>
@@ -55,55 +51,80 @@ export function Output({ id, isActive, isOwn, hasErrors }: OutputProps) {
   );
 }
 
-function Text({ id, stream, isActive }: { id: string; stream: string; isActive: boolean }) {
-  const { shown, failure, readEarlier } = useOutput(id, stream, isActive);
+function Viewer({ file, isActive }: { file: OutputFile; isActive: boolean }) {
+  const [{ start, jumps }, setPlace] = useState<{ start?: number; jumps: number }>({ jumps: 0 });
+  const showFrom = (start?: number) => setPlace({ start, jumps: jumps + 1 });
+  return (
+    <>
+      <OutputTools file={file} showFrom={showFrom} />
+      <Text key={jumps} {...{ file, start, showFrom }} isActive={isActive && start === undefined} />
+    </>
+  );
+}
+
+function Text({ file, isActive, start, showFrom }: TextProps) {
+  const { shown, remark, failure, readEarlier, readLater } = useOutput(file, isActive, start);
   const box = useRef<HTMLPreElement>(null);
+  const showsEnd = start === undefined;
   const isAtEnd = useRef(true);
   useLayoutEffect(() => {
-    if (isAtEnd.current) box.current?.scrollTo({ top: box.current.scrollHeight });
+    if (showsEnd && isAtEnd.current) box.current?.scrollTo({ top: box.current.scrollHeight });
   }, [shown?.end]);
   const onScroll = ({ currentTarget: it }: { currentTarget: HTMLElement }) =>
     (isAtEnd.current = it.scrollHeight - it.scrollTop - it.clientHeight < 8);
   if (!shown) return failure ? <Failure error={failure} /> : <Empty>Loading…</Empty>;
-  const isFull = shown.end - shown.offset >= SHOWN_BYTES_MAX;
+  const { offset, end, size } = shown;
+  const isFull = end - offset >= SHOWN_BYTES_MAX;
+  const showEarlier = isFull ? () => showFrom(Math.max(0, offset - PART_BYTES)) : readEarlier;
+  const showLater = isFull ? () => showFrom(end) : readLater;
+  const range = showsEnd ? `The last ${bytes(end - offset)}` : `${bytes(end - offset)} from byte ${offset}`;
   return (
     <>
       <Failure error={failure} />
+      {remark && <p class="note amber">{remark}</p>}
       <pre ref={box} class="output" tabIndex={0} aria-label="Text of the output" onScroll={onScroll}>
-        {asOnTerminal(shown.text) || "The file is empty."}
+        {size === 0 ? "The file is empty." : asOnTerminal(shown.text)}
       </pre>
       <footer class="row muted">
         <span>
-          {shown.offset > 0 && `The last ${bytes(shown.end - shown.offset)} of `}
-          {shown.path} ({bytes(shown.size)}), read on {shown.node}. {isActive && "New lines appear by themselves."}
+          {end - offset < size && `${range} of `}
+          {shown.path} ({bytes(size)}), read on {shown.node}. {isActive && "New lines appear by themselves."}
         </span>
-        {shown.offset > 0 && !isFull && <button onClick={readEarlier}>Show earlier lines</button>}
+        <span class="row">
+          {offset > 0 && <button onClick={() => showFrom(0)}>Beginning</button>}
+          {offset > 0 && <button onClick={showEarlier}>Show earlier lines</button>}
+          {!showsEnd && end < size && <button onClick={showLater}>Show later lines</button>}
+          {!showsEnd && <button onClick={() => showFrom()}>End</button>}
+        </span>
       </footer>
     </>
   );
 }
 
 /** When the job has ended, the file is read once more. */
-function useOutput(id: string, stream: string, isActive: boolean) {
+function useOutput(file: OutputFile, isActive: boolean, start?: number) {
   const [state, setState] = useState<{ shown?: Part; failure?: unknown }>({});
+  const [remark, setRemark] = useState<string | null>();
   const shown = useRef<Part>();
   const update = (next: () => Promise<Part>) =>
     next().then(
       (part) => setState({ shown: (shown.current = part) }),
       (failure: unknown) => setState({ shown: shown.current, failure }),
     );
-  const read = async (start?: number, length = PART_BYTES) => {
-    const part = await request<Part>("GET", muster(["job", id, "output"], { stream, start, length }));
-    if (part.problem)
-      throw new Error(`${part.path} cannot be read${part.node && ` on ${part.node}`}: ${part.problem}.`);
+  const read = (start?: number, length = PART_BYTES) => readPart(file, { start, length });
+  // A remark can cost a listing, so the parts that continue a text come without one.
+  const anew = async () => {
+    const part = await readPart(file, { start, length: PART_BYTES, remark: true });
+    setRemark(part.remark);
     return part;
   };
   const later = async () => {
-    const part = await read(shown.current?.end);
+    if (!shown.current) return anew();
+    const part = await read(shown.current.end);
     const known = shown.current;
-    if (!known) return part;
-    const isCutOff = part.size < known.end || part.size > part.end + 3 || part.end - known.offset > SHOWN_BYTES_MAX;
-    if (isCutOff) return read();
+    if (part.size < known.end || part.path !== known.path) return anew();
+    const isBehind = part.size > part.end + 3 || part.end - known.offset > SHOWN_BYTES_MAX;
+    if (isBehind && start === undefined) return read();
     return part.end > known.end ? { ...part, offset: known.offset, text: known.text + part.text } : known;
   };
   const earlier = async () => {
@@ -115,7 +136,7 @@ function useOutput(id: string, stream: string, isActive: boolean) {
   useEffect(() => {
     let isWanted = true;
     const follow = async () => {
-      await update(later);
+      await update(anew);
       while (isActive && isWanted) {
         await sleep(PAUSE_MS);
         if (isWanted && isVisible.peek()) await update(later);
@@ -124,11 +145,5 @@ function useOutput(id: string, stream: string, isActive: boolean) {
     void follow();
     return () => void (isWanted = false);
   }, [isActive]);
-  return { ...state, readEarlier: () => void update(earlier) };
-}
-
-/** Leaves out colours, and keeps only the last state of a progress bar. */
-function asOnTerminal(text: string) {
-  const lastState = (line: string) => line.split("\r").filter(Boolean).at(-1) ?? "";
-  return text.replace(ESCAPE_SEQUENCE, "").split("\n").map(lastState).join("\n");
+  return { ...state, remark, readEarlier: () => void update(earlier), readLater: () => void update(later) };
 }
