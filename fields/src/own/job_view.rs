@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use muster_dialect::exit_code::ExitCode;
 
 use muster_dialect::time::UNLIMITED_S;
-use muster_proto::durable::{HoldKind, JobKind};
+use muster_proto::durable::{HoldKind, JobKind, TaskRange};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -174,7 +174,11 @@ pub(super) fn tasks(records: &JobRecords, is_wanted: fn(&Job) -> bool) -> String
         ids.extend(waiting.chain(job.row.array_task));
     }
     ids.sort_unstable();
-    let list = ranges(&ids).iter().map(ToString::to_string).collect::<Vec<_>>().join(",");
+    let text = |range: &TaskRange| match range.count() {
+        2 if range.step > 1 => format!("{},{}", range.first, range.last),
+        _ => range.to_string(),
+    };
+    let list = ranges(&ids).iter().map(text).collect::<Vec<_>>().join(",");
     if array.max_running == 0 || !records.is_group() { list } else { format!("{list}%{}", array.max_running) }
 }
 
