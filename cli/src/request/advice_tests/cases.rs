@@ -66,18 +66,22 @@ struct Script<'a> {
 #[test]
 fn advice_that_is_followed_lets_the_job_complete() {
     let mut counts: BTreeMap<&str, u32> = BTreeMap::new();
+    let mut failures = Vec::new();
     for settings in SITES {
-        println!("{settings:?}");
         let site = TestSite::new(settings);
         for options in SHAPES.iter().flat_map(|shape| MEMORY.map(|memory| format!("{shape} {memory}"))) {
             let Ok(first) = site.sbatch(&options, "").and_then(|spec| site.start(spec)) else { continue };
             let mut script = Script { site: &site, options, started: [(String::new(), first)].into() };
             for tasks in workloads() {
-                *counts.entry(script.follow(&tasks)).or_default() += 1;
+                match script.follow(&tasks) {
+                    Ok(outcome) => *counts.entry(outcome).or_default() += 1,
+                    Err(why) => failures.push(format!("{settings:?} | {} | {why} | {tasks:?}", script.options)),
+                }
             }
         }
     }
     println!("{} cases of advice: {counts:?}", counts.values().sum::<u32>());
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
     for outcome in ["completes with less", "completes with more", "told that more is impossible"] {
         assert!(counts[outcome] > 200, "{counts:?}");
     }
@@ -96,38 +100,42 @@ fn workloads() -> Vec<Vec<Workload>> {
 
 impl Script<'_> {
     /// Returns what came of it. Twice as much may still be too little, so a job that fails follows its next advice too.
-    fn follow(&mut self, tasks: &[Workload]) -> &'static str {
+    fn follow(&mut self, tasks: &[Workload]) -> Result<&'static str, String> {
         let mut line = String::new();
-        let mut ended = self.run(&line, tasks);
+        let mut ended = self.run(&line, tasks)?;
         let had_completed = has_completed(&ended);
         for _ in 0..10 {
             ended[0].info.advice = advise(&ended, &|spec| self.site.cluster.state().try_request(spec));
             let next = NextRun::of(&ended);
             if next.advice_notes.iter().any(|note| note.contains("no larger request is possible")) {
-                return "told that more is impossible";
+                return Ok("told that more is impossible");
             }
             if next.advice.is_empty() {
-                let has_plain_step = matches!(tasks[0].launch, Launch::Directly | Launch::AllTasks);
-                assert!(had_completed || !has_plain_step, "no advice: {} |{line} | {tasks:?}", self.options);
-                return "no advice";
+                let needs_advice = !had_completed && matches!(tasks[0].launch, Launch::Directly | Launch::AllTasks);
+                return if needs_advice { Err(format!("no advice after{line}")) } else { Ok("no advice") };
             }
             line = format!("{line} {}", next.options());
-            ended = self.run(&line, tasks);
+            ended = self.run(&line, tasks).map_err(|why| format!("{why} with{line}"))?;
             if has_completed(&ended) {
-                return if had_completed { "completes with less" } else { "completes with more" };
+                return Ok(if had_completed { "completes with less" } else { "completes with more" });
             }
-            assert!(!had_completed, "it fails now: {} |{line} | {tasks:?}", self.options);
+            if had_completed {
+                break;
+            }
         }
-        panic!("the advice does not help: {} |{line} | {tasks:?}", self.options);
+        Err(format!("it fails with{line}"))
     }
 
-    fn run(&mut self, line: &str, tasks: &[Workload]) -> Vec<Job> {
+    fn run(&mut self, line: &str, tasks: &[Workload]) -> Result<Vec<Job>, String> {
         if !self.started.contains_key(line) {
-            let started = self.site.sbatch(&self.options, line).and_then(|spec| self.site.start(spec));
-            let job = started.unwrap_or_else(|why| panic!("{why}: {} |{line} | {tasks:?}", self.options));
-            self.started.insert(line.to_owned(), job);
+            let typed = self.site.start(self.site.sbatch(&self.options, line)?)?;
+            let pressed = self.site.start(self.site.button(&self.started[""], &self.options, line)?)?;
+            if typed.info != pressed.info || typed.row.attempts[0].allocation != pressed.row.attempts[0].allocation {
+                return Err("the button gives another job".to_owned());
+            }
+            self.started.insert(line.to_owned(), typed);
         }
-        tasks.iter().map(|task| task.run(self.started[line].clone())).collect()
+        Ok(tasks.iter().map(|task| task.run(self.started[line].clone())).collect())
     }
 }
 

@@ -1,16 +1,20 @@
 //! A cluster in memory, which starts a job from its `#SBATCH` lines and a command line.
 
+use jiff::tz::TimeZone;
 use muster_dialect::options::parse;
+use muster_fields::own::JobRecords;
+use muster_fields::own::draft::{self, OldDraft, SubmitContext};
 use muster_fields::records::Job;
 use muster_fields::request::SBATCH;
 use muster_model::sched::{Limits, Standing};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::command::Body;
 use muster_proto::durable::{
-    AccountingChange, ChangeAccounting, ConfigFile, ConfigFiles, JobKind, JobSpec, Limit, LimitKind, ModifyQos,
-    QosSettings,
+    AccountingChange, ChangeAccounting, ConfigFile, ConfigFiles, JobKind, JobSpec, JobTarget, Limit, LimitKind,
+    ModifyQos, QosSettings,
 };
 use muster_simulate::VirtualCluster;
+use serde_json::{from_value, json};
 
 use crate::connect::Site;
 use crate::request::{Draft, Source};
@@ -55,6 +59,21 @@ impl TestSite {
         }
         draft.complete_counts(&self.site, JobKind::Batch).map_err(|why| why.to_string())?;
         Ok(draft.job)
+    }
+
+    /// The job that the page's button sends, with the options of `line` as the changes of the `old` job.
+    pub(super) fn button(&self, old: &Job, script: &str, line: &str) -> Result<JobSpec, String> {
+        let context = SubmitContext { config: &self.site.config, now_ms: self.cluster.now_ms, zone: || TimeZone::UTC };
+        let records = JobRecords::of(&JobTarget::default(), vec![old.clone()]).unwrap();
+        let script = format!("#!/bin/sh\n#SBATCH -J test {script}\n");
+        let mut form = json!(OldDraft::of(&records, script, None, 0, &context))["draft"].take();
+        form["directory"] = json!("/");
+        let before: draft::Draft = from_value(form.clone()).unwrap();
+        for (option, value) in line.split(' ').filter_map(|word| word.strip_prefix("--")?.split_once('=')) {
+            form["options"][option] = json!(value);
+        }
+        let changed: draft::Draft = from_value(form).unwrap();
+        changed.into_job(&before, Some(&*old.spec), b"", &context).map(|(job, _)| job.spec)
     }
 
     /// The record of the job when it has started on the idle cluster, as a controller lists it.
