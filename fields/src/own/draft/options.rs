@@ -13,6 +13,9 @@ use crate::request::{SBATCH, directory, gpu_count, script_options};
 /// Options of sbatch by their long names. One without a value has an empty text.
 pub(super) type Options = BTreeMap<String, String>;
 
+/// The `#PBS` lines of a script from the web page, together. Their translation is recursive, so this bounds the stack.
+const PBS_BYTES_MAX: usize = 4_096;
+
 /// An option replaces the others of its group.
 const RIVALS: [&[&str]; 4] = [
     &["mem", "mem-per-cpu", "mem-per-gpu"],
@@ -97,6 +100,9 @@ pub(super) fn lines(draft: &Draft) -> Result<Options, String> {
     if !parsed.has("ignore-pbs") && !draft.options.contains_key("ignore-pbs") {
         let lines = script::directives(&draft.script, "#PBS").map_err(|why| why.to_string())?;
         let words: Vec<String> = lines.into_iter().flat_map(|(_, words)| words).collect();
+        if words.iter().map(String::len).sum::<usize>() > PBS_BYTES_MAX {
+            return Err(format!("The #PBS lines have more than {PBS_BYTES_MAX} bytes. Submit this script with sbatch"));
+        }
         let translated = parse(&SBATCH, &pbs::translate(&words).options).map_err(|why| why.to_string())?;
         parsed.options.extend(translated.options);
     }

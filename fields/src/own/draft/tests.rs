@@ -94,3 +94,11 @@ fn the_environment_loses_what_the_old_options_have_set() {
     let (job, _) = draft.into_job(&before, None, inherited, &context()).unwrap();
     assert_eq!(job.environment, ["B=2", "C=3", "SLURM_GPUS=1", "SLURM_SUBMIT_DIR=/d"]);
 }
+
+#[test]
+fn nested_resources_of_pbs_do_not_overflow_the_stack() {
+    for (depth, is_read) in [(580, true), (50_000, false)] {
+        let script = format!("#!/bin/sh\n#PBS -l {}1\n", "select=".repeat(depth));
+        assert_eq!(Merged::of(&Draft { script, ..Draft::default() }, &Draft::default()).is_ok(), is_read);
+    }
+}
