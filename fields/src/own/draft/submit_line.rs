@@ -10,6 +10,8 @@ use crate::request::SBATCH;
 /// These options concern only that call of sbatch, or the job's record has their result.
 const NOT_REPEATED: [&str; 10] =
     ["clusters", "export-file", "nodefile", "parsable", "propagate", "quiet", "uid", "verbose", "wait", "wrap"];
+/// The cluster cuts a line at 4,096 bytes, between characters.
+const CUT_LINE_BYTES: usize = 4_093;
 /// Stands for a blank within a word. No command line has this character.
 const INNER_BLANK: &str = "\0";
 
@@ -18,15 +20,19 @@ pub(super) struct SubmitLine {
     pub(super) options: Options,
     /// The script and its arguments.
     pub(super) operands: Vec<String>,
-    /// False: the options end at a word that could not be understood, and there are no operands.
+    /// False: the line is cut, or it has a word that could not be understood.
     pub(super) is_whole: bool,
 }
 
 pub(super) fn read(spec: &JobSpec, script: &str) -> SubmitLine {
     let wrapped = script.split_once("sbatch --wrap.\n\n").and_then(|(_, text)| text.strip_suffix('\n'));
-    let words = words(spec, wrapped.unwrap_or_default());
+    let mut words = words(spec, wrapped.unwrap_or_default());
+    let is_cut = spec.submit_line.len() >= CUT_LINE_BYTES;
+    if is_cut {
+        words.pop();
+    }
     let (mut parsed, mut is_whole) = match parse(&SBATCH, &words) {
-        Ok(parsed) => (parsed, true),
+        Ok(parsed) => (parsed, !is_cut),
         Err(error) => (parse(&SBATCH, &words[..error.word.min(words.len())]).unwrap_or_default(), false),
     };
     // The words after it may be options of the wrapped command.
@@ -35,6 +41,8 @@ pub(super) fn read(spec: &JobSpec, script: &str) -> SubmitLine {
         is_whole = false;
     }
     if parsed.operands.first().is_some_and(|path| !spec.command.ends_with(path.trim_start_matches("./"))) {
+        // That word may continue the value of a variable, which the old environment has in full.
+        parsed.options.pop_if(|last| last.means() == "export");
         parsed.operands.clear();
         is_whole = false;
     }

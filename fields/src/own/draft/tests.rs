@@ -102,3 +102,11 @@ fn nested_resources_of_pbs_do_not_overflow_the_stack() {
         assert_eq!(Merged::of(&Draft { script, ..Draft::default() }, &Draft::default()).is_ok(), is_read);
     }
 }
+
+#[test]
+fn a_part_of_a_value_is_not_repeated() {
+    for submit_line in ["sbatch --export=A=x y job.sh".to_owned(), format!("sbatch -a {}", "11,".repeat(1_362))] {
+        let old = draft_of(JobSpec { submit_line, ..job_of("") }, script(""), None);
+        assert_eq!((old.draft.options.len(), old.remarks.len()), (0, 1));
+    }
+}
