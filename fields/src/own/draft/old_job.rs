@@ -53,10 +53,24 @@ impl OldDraft {
             replace(&mut draft.options, "gid", spec.identity.gid.to_string());
         }
         let mut old = Self { draft, remarks, has_environment: false };
+        if records.members().iter().all(Job::is_placed) {
+            old.drop_met_dependency();
+        }
         if records.is_array() {
             old.choose_tasks(records, &lines);
         }
         old
+    }
+
+    /// A submit refuses `afterok` and `afternotok` once that job has left the queue.
+    fn drop_met_dependency(&mut self) {
+        let options = &mut self.draft.options;
+        let Some(met) = options.get("dependency").filter(|it| it.contains("ok:")).cloned() else { return };
+        options.remove("dependency");
+        if met.split(',').any(|term| term == "singleton") {
+            replace(options, "dependency", "singleton".to_owned());
+        }
+        self.remarks.push(format!("Its --dependency={met} was met. The new job does not wait for those jobs."));
     }
 
     fn choose_tasks(&mut self, records: &JobRecords, lines: &Options) {

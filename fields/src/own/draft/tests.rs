@@ -110,3 +110,11 @@ fn a_part_of_a_value_is_not_repeated() {
         assert_eq!((old.draft.options.len(), old.remarks.len()), (0, 1));
     }
 }
+
+#[test]
+fn a_job_that_has_run_does_not_wait_for_old_results_again() {
+    for (old, new) in [("-d afterok:3", ""), ("-d afterok:3,singleton", "-d singleton")] {
+        let draft = draft_of(job_of(old), script(""), None).draft;
+        assert_eq!(submit(&draft, &draft), job_of(new));
+    }
+}
