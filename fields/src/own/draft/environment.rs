@@ -6,7 +6,7 @@ use muster_dialect::raw;
 use muster_proto::durable::Request;
 
 use super::job::Draft;
-use super::options::Merged;
+use super::options::{Merged, lines};
 use crate::request::{Export, directory, tres_per_task};
 
 /// Variables that begin so describe the old request. The node sets most of them for the new one.
@@ -21,6 +21,11 @@ const OUTDATED: [&str; 9] = [
     "SLURM_THREADS_PER_CORE",
     "SLURM_TRES_PER_TASK",
 ];
+
+/// A user's shell may have set these variables for srun. They stay if neither job has the option.
+const OF_SHELL: [(&str, &str); 3] =
+    [("distribution", "SLURM_DISTRIBUTION"), ("export", "SLURM_EXPORT_ENV"), ("hint", "SLURM_HINT")];
+const SUBMIT_DIR: &str = "SLURM_SUBMIT_DIR";
 
 /// The script and its steps learn these options only from their variables.
 const PASSED_ON: [(&str, &str); 18] = [
@@ -53,14 +58,24 @@ pub(super) fn of(
     inherited: &[u8],
 ) -> Result<Vec<String>, String> {
     let export = Export::parse(merged.value("export").unwrap_or_default());
-    let mut variables = export.select(&without_old_options(inherited, before));
-    variables.insert("SLURM_SUBMIT_DIR".to_owned(), draft.directory.clone());
+    let old = Merged::with_lines(lines(before).unwrap_or_default(), before, before);
+    let mut inherited = decode(inherited);
+    let mut variables = export.select(&without_old_options(inherited.clone(), &old));
+    // With --chdir, the directory of the old draft may be a guess.
+    if draft.directory != before.directory || !variables.contains_key(SUBMIT_DIR) {
+        variables.insert(SUBMIT_DIR.to_owned(), draft.directory.clone());
+    }
     for (option, name) in PASSED_ON {
         match merged.value(option) {
             None => variables.remove(name),
             path if option == "container" => variables.insert(name.to_owned(), directory(path, &draft.directory)),
             Some(value) => variables.insert(name.to_owned(), value.to_owned()),
         };
+    }
+    for (option, name) in OF_SHELL {
+        if merged.value(option).or(old.value(option)).is_none() {
+            variables.extend(inherited.remove_entry(name));
+        }
     }
     let per_task = tres_per_task(request.cpus_per_task_set.then_some(request.cpus_per_task), &request.tres_per_task);
     if !per_task.is_empty() {
@@ -80,14 +95,15 @@ pub(super) fn of(
     Ok(variables.iter().map(|(name, value)| format!("{name}={value}")).collect())
 }
 
-fn without_old_options(inherited: &[u8], before: &Draft) -> BTreeMap<String, String> {
+fn decode(inherited: &[u8]) -> BTreeMap<String, String> {
     let text = raw::text(inherited);
     let pairs = text.split('\0').filter_map(|variable| variable.split_once('='));
-    let current = pairs.filter(|(name, _)| !OUTDATED.iter().any(|start| name.starts_with(start)));
-    let mut variables: BTreeMap<_, _> = current.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-    if let Ok(old) = Merged::of(before, before) {
-        let assigned = Export::parse(old.value("export").unwrap_or_default()).select(&BTreeMap::new());
-        variables.retain(|name, value| assigned.get(name) != Some(&*value));
-    }
+    pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+}
+
+fn without_old_options(mut variables: BTreeMap<String, String>, old: &Merged) -> BTreeMap<String, String> {
+    variables.retain(|name, _| !OUTDATED.iter().any(|start| name.starts_with(start)));
+    let assigned = Export::parse(old.value("export").unwrap_or_default()).select(&BTreeMap::new());
+    variables.retain(|name, value| assigned.get(name) != Some(&*value));
     variables
 }

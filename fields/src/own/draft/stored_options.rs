@@ -61,6 +61,7 @@ pub(super) const STORED_OPTIONS: &[(&str, Getter)] = &[
     ("mem", |job| job.request.mem_per_node_mib.map(print_mib_unconverted)),
     ("mem-per-cpu", |job| job.request.mem_per_cpu_mib.map(print_mib_unconverted)),
     ("mem-per-gpu", |job| number(job.request.mem_per_gres_mib)),
+    ("gpus-per-node", gpus_per_node),
     ("gres", |job| sorted(&job.request.tres_per_node.replace("gres:", ""))),
     ("gres-flags", gres_binding),
     ("gpus-per-socket", |job| text(&job.request.tres_per_socket.replace("gres:gpu:", ""))),
@@ -120,6 +121,12 @@ fn exclusive(job: &JobSpec) -> Option<String> {
         Sharing::User => text("user"),
         Sharing::Topo => text("topo"),
     }
+}
+
+/// Unlike `--gres`, it gives the script `SLURM_GPUS_PER_NODE`.
+fn gpus_per_node(job: &JobSpec) -> Option<String> {
+    let list = job.request.tres_per_node.replace("gres:gpu:", "");
+    if job.tuning.as_ref()?.names_gpus_per_node && !list.contains("gres:") { text(&list) } else { None }
 }
 
 fn gres_binding(job: &JobSpec) -> Option<String> {

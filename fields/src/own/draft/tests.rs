@@ -118,3 +118,11 @@ fn a_job_that_has_run_does_not_wait_for_old_results_again() {
         assert_eq!(submit(&draft, &draft), job_of(new));
     }
 }
+
+#[test]
+fn the_environment_keeps_what_came_from_the_shell() {
+    let draft = draft_of(job_of("--gpus-per-node=2"), script(""), None).draft;
+    let old = ["SLURM_EXPORT_ENV=NONE", "SLURM_GPUS_PER_NODE=2", "SLURM_HINT=nomultithread", "SLURM_SUBMIT_DIR=/old"];
+    let (job, _) = draft.clone().into_job(&draft, None, old.join("\0").as_bytes(), &context()).unwrap();
+    assert_eq!(job.environment, old);
+}
