@@ -10,7 +10,7 @@ use muster_proto::wire::Advice;
 
 use super::gpus::UnusedGpus;
 use super::memory::{MemoryUnit, has_fixed_layout};
-use super::steps::{FixedBySteps, has_failed_step, task_cpu_ms};
+use super::steps::{FixedBySteps, has_failed_step, has_shared_memory, task_cpu_ms};
 use super::trial::{Grant, Trial, note, time, with_margin};
 use crate::own::efficiency::used_cpu_ms;
 use crate::own::measured::{is_cpu_time_complete, node_memory, shortage};
@@ -101,6 +101,9 @@ impl Needs<'_> {
         let grant = self.trial.grant(&changes)?;
         let unit = self.runs.iter().map(|job| MemoryUnit::of(job)).find(|unit| *unit != MemoryUnit::Node);
         let unit = unit.unwrap_or(MemoryUnit::Node);
+        if unit == MemoryUnit::Node && self.runs.iter().any(|job| has_shared_memory(job)) {
+            return Some(changes);
+        }
         let units = |job: &Job| self.units(unit, job, &changes, grant).max(1);
         let same_mib = self.runs.iter().map(|job| job.info.mem_mib.div_ceil(units(job))).max()?;
         let is_fixed = self.fixed.memory || (unit != MemoryUnit::Node && (self.fixed.cpus || self.fixed.gpus));

@@ -72,6 +72,13 @@ pub(super) fn has_failed_step(job: &Job) -> bool {
     steps(job).any(|(spec, progress)| StepId(spec.step_id).is_normal() && progress.wait_status != 0)
 }
 
+/// Each step inherits all of a job's `--mem`. Steps that have run together without one would then wait for each other.
+pub(super) fn has_shared_memory(job: &Job) -> bool {
+    let of_srun = || steps(job).filter(|(spec, _)| StepId(spec.step_id).is_normal()).map(|(_, progress)| progress);
+    let have_overlapped = of_srun().zip(of_srun().skip(1)).any(|(one, next)| next.start_ms < one.end_ms);
+    have_overlapped && job.spec.request.mem_per_node_mib.unwrap_or(0) == 0
+}
+
 /// The CPU time of the busiest task of each step, added up.
 pub(super) fn task_cpu_ms(job: &Job) -> u64 {
     let busiest = |(_, step): (&StepSpec, &StepProgress)| {

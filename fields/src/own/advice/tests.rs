@@ -34,7 +34,7 @@ fn set_line(job: &mut Job, line: &str) {
 fn next(mut jobs: Vec<Job>) -> NextRun {
     let grant = |spec: JobSpec| {
         let cpus = spec.request.cpus_per_task;
-        let mem_mib = spec.request.mem_per_cpu_mib? * u64::from(cpus);
+        let mem_mib = spec.request.mem_per_cpu_mib.map_or(4_000, |mib| mib * u64::from(cpus));
         let nodes = vec![NodeAllocation { cpus, mem_mib, ..NodeAllocation::default() }];
         (mem_mib <= 6_000 && spec.timing.time_limit_s <= Some(3_600))
             .then_some(Allocation { nodes, ..Allocation::default() })
@@ -102,4 +102,18 @@ fn a_job_with_the_longest_time_limit_is_told_so() {
     let next = next(vec![job]);
     assert_eq!(next.options(), "");
     assert!(next.advice_notes[0].starts_with("It needs a longer time limit, but no larger request is possible"));
+}
+
+#[test]
+fn steps_that_have_run_together_get_no_memory_to_inherit() {
+    for (second_start_ms, is_advised) in [(1_000, false), (9_000, true)] {
+        let options = after_completed(|job| {
+            job.spec.request.mem_per_cpu_mib = None;
+            progress(job).start_ms = second_start_ms;
+            job.info.steps.push(job.info.steps[0].clone());
+            progress(job).start_ms = 1_000;
+            progress(job).end_ms = 9_000;
+        });
+        assert_eq!(options.contains("--mem="), is_advised, "{options}");
+    }
 }
