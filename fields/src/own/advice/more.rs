@@ -52,7 +52,8 @@ fn more_time(limit_s: u64, trial: &Trial<'_>) -> Vec<Advice> {
 
 fn more_memory(job: &Job, shortage: Shortage, earlier: &[Advice], trial: &Trial<'_>) -> Advice {
     let step = shortage.step.and_then(|id| srun_steps(job).find(|step| step.step_id == id.0));
-    if let Some(name) = step.and_then(given_options).into_iter().flatten().find(|it| MEMORY_OPTIONS.contains(it)) {
+    let given = step.and_then(|step| given_options(job, step)).unwrap_or_default();
+    if let Some(name) = given.into_iter().find(|it| MEMORY_OPTIONS.contains(it)) {
         return note(format!("Its srun has a --{name} of its own. Raise that together with the memory of the job."));
     }
     let unit = MemoryUnit::of(job);

@@ -3,7 +3,7 @@
 use muster_dialect::options::parse;
 use muster_dialect::step::StepId;
 use muster_proto::durable::measure::Kind;
-use muster_proto::durable::{StepProgress, StepSpec};
+use muster_proto::durable::{JobKind, StepProgress, StepSpec};
 use muster_proto::measures::cpu_ms;
 
 use crate::records::Job;
@@ -40,7 +40,7 @@ impl FixedBySteps {
         let mut fixed = Self::default();
         for job in runs {
             for step in srun_steps(job) {
-                let given = given_options(step);
+                let given = given_options(job, step);
                 let has = |names: &[&str]| given.as_ref().is_none_or(|it| it.iter().any(|name| names.contains(name)));
                 let has_more_tasks = step.ntasks > job.info.num_tasks;
                 fixed.cpus |= has(CPU_OPTIONS) || has_more_tasks;
@@ -54,14 +54,20 @@ impl FixedBySteps {
 
 /// The options on srun's command line, because a step's request also has those that it inherits. An amount of 0 asks
 /// for none of its own. `None`: not known, because the stored line is cut or has lost its quotes.
-pub(super) fn given_options(step: &StepSpec) -> Option<Vec<&'static str>> {
+pub(super) fn given_options(job: &Job, step: &StepSpec) -> Option<Vec<&'static str>> {
     let words: Vec<String> = step.submit_line.split(' ').skip(1).map(str::to_owned).collect();
     let parsed = parse(&SRUN, &words).ok()?;
     let program = parsed.operands.first()?;
     if step.name.contains(' ') || (parsed.last("comment").is_some() && !program.ends_with(&step.name)) {
         return None;
     }
-    Some(parsed.options.iter().filter(|it| it.value.as_deref() != Some("0")).map(|it| it.means()).collect())
+    let mut given: Vec<&'static str> =
+        parsed.options.iter().filter(|it| it.value.as_deref() != Some("0")).map(|it| it.means()).collect();
+    // The advice for a job of srun changes this line itself.
+    if job.spec.kind() == JobKind::Run && step.step_id == 0 {
+        given.retain(|name| !MEMORY_OPTIONS.contains(name) && *name != "cpus-per-task");
+    }
+    Some(given)
 }
 
 pub(super) fn srun_steps(job: &Job) -> impl Iterator<Item = &StepSpec> {

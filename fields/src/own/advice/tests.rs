@@ -1,7 +1,9 @@
 //! The values of the advice, and when there is none. `cli/src/request/advice_tests/` follows generated advice.
 
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{Allocation, JobSpec, MemoryLimit, NodeAllocation, StepNode, StepProgress, StepRecord};
+use muster_proto::durable::{
+    Allocation, JobKind, JobSpec, MemoryLimit, NodeAllocation, StepNode, StepProgress, StepRecord,
+};
 
 use super::{NextRun, advise};
 use crate::own::testing::{add_step, ended};
@@ -116,4 +118,13 @@ fn steps_that_have_run_together_get_no_memory_to_inherit() {
         });
         assert_eq!(options.contains("--mem="), is_advised, "{options}");
     }
+}
+
+#[test]
+fn the_options_of_a_job_of_srun_are_those_of_the_job() {
+    let mut job = run(JobState::OutOfMemory, 1, 50);
+    job.spec.set_kind(JobKind::Run);
+    set_line(&mut job, "srun -c4 --mem-per-cpu=1000 work");
+    progress(&mut job).usage.out_of_memory = true;
+    assert_eq!(next(vec![job]).options(), "--mem-per-cpu=1500M");
 }

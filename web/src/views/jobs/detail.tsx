@@ -52,7 +52,9 @@ function Job({ id, view, first }: { id: string; view: JobView; first: Member }) 
       {kind !== "array" && (hasRun || facts.restarts > 0) && facts.output && facts.output !== "/dev/null" && (
         <Output id={id} isActive={isActive && hasRun} isOwn={isOwn} hasErrors={facts.error_output !== null} />
       )}
-      {kind === "job" && hasRun && <JobUsage key={state} {...{ id, isActive, mayCancel, isOwn }} />}
+      {kind === "job" && hasRun && (
+        <JobUsage key={state} {...{ id, isActive, mayCancel }} isOwn={isOwn && facts.is_batch} />
+      )}
       <Card title="Details">
         <Facts of={factsOf(view, first)} />
       </Card>
