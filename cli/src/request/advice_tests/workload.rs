@@ -5,7 +5,7 @@ use muster_dialect::step::StepId;
 use muster_fields::records::Job;
 use muster_proto::durable::measure::Kind;
 use muster_proto::durable::{
-    JobMemory, MemoryLimit, NodeAllocation, Profile, StepNode, StepProgress, StepRecord, StepSpec, StepState,
+    IdleNode, JobMemory, MemoryLimit, NodeAllocation, Profile, StepNode, StepProgress, StepRecord, StepSpec, StepState,
 };
 use muster_proto::measures::{add_measure, of_task};
 use muster_proto::wire::StepInfo;
@@ -58,7 +58,7 @@ impl Workload {
         }
         job.info.run_ms = run_s.min(limit_s) * 1_000;
         let profile = Profile { gpus: gpus as u32, idle_gpus: gpus.saturating_sub(1) as u32, ..Profile::of_node() };
-        job.row.attempts[0].profile = Some(Box::new(profile));
+        job.row.attempts[0].profile = Some(Box::new(Profile { idle_nodes: vec![IdleNode::default()], ..profile }));
         job.info.steps = vec![StepInfo { step: Some(self.step(places, state)), ..StepInfo::default() }];
         job
     }

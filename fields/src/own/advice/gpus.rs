@@ -4,7 +4,7 @@ use muster_dialect::tres::{GPU, GresRequest};
 use muster_proto::durable::JobSpec;
 use muster_proto::wire::Advice;
 
-use crate::own::efficiency::gpus;
+use crate::own::efficiency::{gpus, profile};
 use crate::own::measured::idle_gpus;
 use crate::records::Job;
 use crate::request::gpu_count;
@@ -15,6 +15,8 @@ pub(super) struct UnusedGpus {
     busy: u64,
     allocated: u64,
     has_several_nodes: bool,
+    /// A record from before level 12 names no idle node, and does not tell `--gres` from `--gpus-per-node`.
+    is_old: bool,
 }
 
 impl UnusedGpus {
@@ -26,7 +28,8 @@ impl UnusedGpus {
         }
         let allocated = runs.iter().map(|job| gpus(job)).min()?;
         let has_several_nodes = runs.iter().any(|job| job.info.num_nodes > 1);
-        (busy < allocated).then_some(Self { busy, allocated, has_several_nodes })
+        let is_old = runs.iter().any(|job| profile(job).is_none_or(|it| it.idle_nodes.is_empty()));
+        (busy < allocated).then_some(Self { busy, allocated, has_several_nodes, is_old })
     }
 
     pub(super) fn sentence(&self) -> String {
@@ -47,6 +50,7 @@ impl UnusedGpus {
             _ if request.options().ntasks_per_gpu != 0 => return None,
             // Steps inherit a binding, which may name GPUs by their numbers.
             _ if asked.tuning.as_ref().is_some_and(|it| it.gpu_bind.contains(':')) => return None,
+            [true, false, false, false] if is_gres && self.is_old => return None,
             [true, false, false, false] if is_gres => ("--gres", &request.tres_per_node),
             [true, false, false, false] => ("--gpus-per-node", &request.tres_per_node),
             [false, true, false, false] if !self.has_several_nodes => ("--gpus", &request.tres_per_job),
