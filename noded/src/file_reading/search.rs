@@ -15,15 +15,15 @@ const BLOCK_BYTES: usize = 64 * 1_024;
 /// So much of a long line is returned on each side of the text.
 const CONTEXT_BYTES: usize = 200;
 
-/// Ignores the case of ASCII letters. `text` is not empty.
+/// Ignores colours and the case of ASCII letters. `text` is not empty.
 pub(super) fn search(file: &mut (impl Read + Seek), size: u64, start: u64, text: &str) -> io::Result<FilePart> {
     let began = Instant::now();
     let mut part = FilePart { size, ..FilePart::default() };
     let mut next = start;
     while next < size && part.matches.len() < MATCHES_MAX && began.elapsed() < TURN_MAX {
-        // Blocks overlap, because the text may lie across the end of one.
-        let block = read_at(file, next, BLOCK_BYTES + text.len())?;
-        match block.windows(text.len()).position(|bytes| bytes.eq_ignore_ascii_case(text.as_bytes())) {
+        // Blocks overlap, because the text and its colours may lie across the end of one.
+        let block = read_at(file, next, BLOCK_BYTES + text.len() + CONTEXT_BYTES)?;
+        match find(&block, text) {
             Some(position) => {
                 let found = next + position as u64;
                 let (offset, line) = line_around(file, found, text.len())?;
@@ -34,6 +34,24 @@ pub(super) fn search(file: &mut (impl Read + Seek), size: u64, start: u64, text:
         }
     }
     Ok(FilePart { searched_to: Some(next.min(size)), ..part })
+}
+
+fn find(block: &[u8], text: &str) -> Option<usize> {
+    let shown: Vec<u8> = shown_positions(block).map(|position| block[position]).collect();
+    let index = shown.windows(text.len()).position(|bytes| bytes.eq_ignore_ascii_case(text.as_bytes()))?;
+    shown_positions(block).nth(index)
+}
+
+/// Skips the codes for colours and the cursor, which the web UI does not show.
+fn shown_positions(block: &[u8]) -> impl Iterator<Item = usize> {
+    let mut code_end = 0;
+    (0..block.len()).filter(move |&position| {
+        if let [0x1b, b'[', rest @ ..] = &block[position..] {
+            let parameters = rest.iter().take_while(|byte| matches!(byte, b'0'..=b'?')).count();
+            code_end = position + "\x1b[m".len() + parameters;
+        }
+        position >= code_end
+    })
 }
 
 /// Returns the offset and the bytes of the line that has a match of `length` bytes at `found`.
@@ -75,6 +93,12 @@ mod tests {
         assert_eq!(errors_in("a\nan ERROR, error\nb"), [(2, "an ERROR, error".to_owned())]);
         assert_eq!(errors_in(&"error\n".repeat(250)).len(), 250);
         assert!(errors_in("err\nor").is_empty());
+    }
+
+    #[test]
+    fn a_text_is_found_across_colours() {
+        let line = "\x1b[1;31merr\x1b[m\x1b[Kor";
+        assert_eq!(errors_in(&format!("\x1b[0ma\n{line}\n\x1b[")), [(6, line.to_owned())]);
     }
 
     #[test]
