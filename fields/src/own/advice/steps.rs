@@ -43,13 +43,24 @@ impl FixedBySteps {
                 let given = given_options(job, step);
                 let has = |names: &[&str]| given.as_ref().is_none_or(|it| it.iter().any(|name| names.contains(name)));
                 let has_more_tasks = step.ntasks > job.info.num_tasks;
-                fixed.cpus |= has(CPU_OPTIONS) || has_more_tasks;
-                fixed.memory |= has(MEMORY_OPTIONS);
+                fixed.cpus |= has(CPU_OPTIONS) || has_own_cpus(job, step) || has_more_tasks;
+                fixed.memory |= has(MEMORY_OPTIONS) || has_own_memory(job, step);
                 fixed.gpus |= has(GPU_OPTIONS) || has_more_tasks;
             }
         }
         fixed
     }
+}
+
+/// A variable such as `SRUN_CPUS_PER_TASK` shows only in an amount that the step cannot have inherited.
+fn has_own_cpus(job: &Job, step: &StepSpec) -> bool {
+    (2..job.spec.request.cpus_per_task).contains(&step.cpus_per_task)
+}
+
+fn has_own_memory(job: &Job, step: &StepSpec) -> bool {
+    let is_less = |own: Option<u64>, of_job: Option<u64>| own > Some(0) && own < of_job;
+    let request = &job.spec.request;
+    is_less(step.mem_per_node_mib, request.mem_per_node_mib) || is_less(step.mem_per_cpu_mib, request.mem_per_cpu_mib)
 }
 
 /// The options on srun's command line, because a step's request also has those that it inherits. An amount of 0 asks

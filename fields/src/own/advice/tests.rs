@@ -70,6 +70,18 @@ fn amounts_that_a_step_may_name_are_kept() {
 }
 
 #[test]
+fn amounts_that_a_step_has_not_inherited_are_kept() {
+    for (cpus, mib, is_lowered) in [(4, 1_000, true), (2, 1_000, false), (4, 900, false)] {
+        let options = after_completed(|job| {
+            let spec = step(job).spec.as_mut().unwrap();
+            spec.cpus_per_task = cpus;
+            spec.mem_per_cpu_mib = Some(mib);
+        });
+        assert_eq!(options.contains("--mem-per-cpu=400M"), is_lowered, "{options}");
+    }
+}
+
+#[test]
 fn the_advice_for_an_array_fits_its_largest_task() {
     let tasks = vec![run(JobState::Completed, 400, 500), run(JobState::Completed, 2_300, 3_000)];
     assert_eq!(next(tasks).options(), "--time=00:15:00");
