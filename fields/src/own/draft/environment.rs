@@ -25,6 +25,11 @@ const OUTDATED: [&str; 9] = [
 /// A user's shell may have set these variables for srun. They stay if neither job has the option.
 const OF_SHELL: [(&str, &str); 3] =
     [("distribution", "SLURM_DISTRIBUTION"), ("export", "SLURM_EXPORT_ENV"), ("hint", "SLURM_HINT")];
+/// sbatch derives the variables that begin so from these options. They stay if none of the options has changed.
+const DERIVED: [(&str, &[&str]); 2] = [
+    ("SLURM_MEM_BIND", &["mem-bind"]),
+    ("SLURM_TRES_BIND", &["gpu-bind", "gpus-per-task", "ntasks-per-gpu", "tres-bind", "tres-per-task"]),
+];
 const SUBMIT_DIR: &str = "SLURM_SUBMIT_DIR";
 
 /// The script and its steps learn these options only from their variables.
@@ -75,6 +80,12 @@ pub(super) fn of(
     for (option, name) in OF_SHELL {
         if merged.value(option).or(old.value(option)).is_none() {
             variables.extend(inherited.remove_entry(name));
+        }
+    }
+    for (start, options) in DERIVED {
+        if options.iter().all(|option| merged.value(option) == old.value(option)) {
+            let kept = inherited.iter().filter(|(name, _)| name.starts_with(start));
+            variables.extend(kept.map(|(name, value)| (name.clone(), value.clone())));
         }
     }
     let per_task = tres_per_task(request.cpus_per_task_set.then_some(request.cpus_per_task), &request.tres_per_task);

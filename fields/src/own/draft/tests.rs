@@ -120,6 +120,16 @@ fn a_job_that_has_run_does_not_wait_for_old_results_again() {
 }
 
 #[test]
+fn a_derived_variable_stays_only_with_its_option() {
+    let before = draft_of(job_of("--mem-bind=local"), script("--mem-bind=local"), None).draft;
+    for (line, stays) in [("--mem-bind=local", true), ("", false)] {
+        let draft = Draft { script: script(line), ..before.clone() };
+        let (job, _) = draft.into_job(&before, None, b"SLURM_MEM_BIND_TYPE=local", &context()).unwrap();
+        assert_eq!(job.environment.iter().any(|it| it == "SLURM_MEM_BIND_TYPE=local"), stays);
+    }
+}
+
+#[test]
 fn the_environment_keeps_what_came_from_the_shell() {
     let draft = draft_of(job_of("--gpus-per-node=2"), script(""), None).draft;
     let old = ["SLURM_EXPORT_ENV=NONE", "SLURM_GPUS_PER_NODE=2", "SLURM_HINT=nomultithread", "SLURM_SUBMIT_DIR=/old"];
