@@ -25,7 +25,7 @@ export function expandHosts(list: string): string[] {
 /** n1, n2, n3 and n7 give "n[1-3],n7". */
 export function foldHosts(names: string[]) {
   const runs: { prefix: string; first: string; last: string }[] = [];
-  for (const name of [...names].sort(COLLATOR.compare)) {
+  for (const name of [...names].sort((a, b) => COLLATOR.compare(a, b))) {
     const [, prefix = name, digits = ""] = /^(.*\D)(\d{1,9})$/.exec(name) ?? [];
     const run = runs.at(-1);
     const isNext =

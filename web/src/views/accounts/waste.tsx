@@ -65,7 +65,7 @@ export function Waste() {
       <IdleGpus accounts={parameter("account")} />
       <Card
         title="Given and not used"
-        aside={`Runs that ended from ${first} to ${last}. An account includes its sub-accounts. A dash means not measured`}
+        aside={`Runs that ended from ${first} to ${last}. Sub-accounts are included. A dash means not measured`}
       >
         <Loaded query={query}>
           {() => <Table columns={COLUMNS} rows={rows} empty="No run has ended in this period." />}
