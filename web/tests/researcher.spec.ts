@@ -79,6 +79,10 @@ test("a job shows whether its GPUs work, while it runs and later, and what to re
   await visit(page, "waste");
   await expect(row(page, "alice").getByRole("link")).toHaveText(job);
   await picture(page, "waste");
+  await page.goBack();
+  await page.getByLabel("Script", { exact: true }).fill("#!/bin/sh\ntrue");
+  await button(page, "Submit").click();
+  await eventually("sacct -anXP --name train -o state,timelimit | tail -n 1").toBe("COMPLETED|00:05:00");
 });
 
 test("a button applies the advice, and the times of its explanation are those of the browser", async ({ browser }) => {
