@@ -2,7 +2,7 @@
 //! number or type changes the bytes.
 
 use prost::Message;
-use protox::prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MapKey, MessageDescriptor, Value};
+use protox::prost_reflect::{DynamicMessage, FieldDescriptor, Kind, MapKey, MessageDescriptor, ReflectMessage, Value};
 
 include!("../../parts.rs");
 
@@ -38,6 +38,8 @@ fn value(field: &FieldDescriptor) -> Value {
     {
         let value = match single(&entry.map_entry_value_field()) {
             Value::String(_) => Value::String(field.name().to_owned()),
+            // prost leaves an empty value out of its entry.
+            Value::Message(inner) if inner.encoded_len() == 0 => Value::Message(filled(&inner.descriptor(), true)),
             other => other,
         };
         return Value::Map([(map_key(&entry.map_entry_key_field()), value)].into());
