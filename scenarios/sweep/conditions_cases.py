@@ -131,7 +131,7 @@ ROUTES = {
     "POST muster/nodes/reboot": ('{"nodes": "%", "asap": true}', "", ""),
 }
 ROUTES_WITHOUT_SELECTION = ["POST slurm/job/submit", "POST slurm/job/allocate", "POST slurm/new/node/", "POST util/hostlist",
-                            "POST util/hostnames", "POST muster/config/check"]
+                            "POST util/hostnames", "POST muster/config/check", "POST muster/draft/check", "POST muster/draft/submit"]
 
 
 def table(path: str, pattern: str) -> list[str]:
