@@ -38,6 +38,7 @@ for version in first second; do
 done
 
 # A server that only DNS names cannot turn authentication off. The daemons keep munge until they restart.
+unset SCENARIO_KILL_LEADER
 echo AuthType=auth/none >>new/slurm.conf
 must muster config apply --force new/slurm.conf
 refused "cannot choose auth/none" on login sinfo
