@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 need jq script
 start_site plain AccountingStorageType=accounting_storage/slurmdbd TrackWCKey=yes \
-  AccountingStoreFlags=job_comment,job_env,job_extra,job_script JobCompType=jobcomp/filetxt JobCompLoc=/run/scenario/work/completed
+  AccountingStoreFlags=job_comment,job_env,job_extra,job_script JobCompType=jobcomp/filetxt JobCompLoc=/run/scenario/completed
 # ESC, BEL, CR, DEL, CSI, a right-to-left override and isolate, and a line break.
 TEXT=$'größe\e[31m\a\r\x7f\xc2\x9b\xe2\x80\xae\xe2\x81\xa7\nFORGED'
 CONTROLS='[\x00-\x08\x0b-\x1f\x7f]|\xc2[\x80-\x9f]|\xe2\x80[\xa8-\xae]|\xe2\x81[\xa6-\xa9]'
@@ -43,7 +43,7 @@ muster watch --jobs --steps --nodes >events &
 muster watch --jobs --steps --nodes --json >events.json &
 await 30 '*changes follow*' cat events
 await 30 '*state_ends*' cat events.json
-await 30 '*größe*' cat completed
+await 30 '*größe*' cat "$DIR/completed"
 
 check größe <<LINES
 squeue -t all -o %all
