@@ -12,6 +12,7 @@ mod job_names;
 mod leases;
 mod namespaces;
 mod newest_write;
+mod outer_job;
 mod probes;
 mod registry;
 mod spawn;

@@ -14,6 +14,7 @@ use muster_dialect::step::StepId;
 use muster_model::agent::{Input, StepKey};
 use muster_proto::durable::StepExit;
 use rustix::net::{AddressFamily, SocketFlags, SocketType, socketpair};
+use tokio::io::BufReader;
 use tokio::net::UnixStream;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep};
@@ -21,7 +22,7 @@ use tracing::{debug, info, warn};
 
 use super::context::Context;
 use super::idle_guards::GuardKind;
-use super::{cleanup, spawn};
+use super::{cleanup, outer_job, spawn};
 use crate::containment::orphaned_steps;
 use crate::host::own_program::ProgramFile;
 use crate::host::{launch_error, own_program, shortage};
@@ -39,6 +40,22 @@ const ATTACH_RETRY_FIRST: Duration = Duration::from_millis(5);
 /// Longest pause between two tries to reach a supervisor.
 const ATTACH_RETRY_MAX: Duration = Duration::from_millis(250);
 
+/// The orders for one step.
+struct Orders {
+    waiting: mpsc::Receiver<ToStep>,
+    /// One of those that were taken sends a signal.
+    has_signalled: bool,
+}
+
+impl Orders {
+    async fn next(&mut self) -> Option<ToStep> {
+        use to_step::Body::{End, Kill, Signal};
+        let order = self.waiting.recv().await?;
+        self.has_signalled |= matches!(order.body, Some(End(_) | Kill(_) | Signal(_)));
+        Some(order)
+    }
+}
+
 /// Starts the supervisor if there is something to launch, and reports until the step has ended. `starting` is dropped when the
 /// start is over.
 pub(super) async fn watch(
@@ -53,13 +70,15 @@ pub(super) async fn watch(
         Some(launch) => start(context, step, &launch).await.map(Some),
     };
     drop(starting);
+    let mut orders = Orders { waiting: orders, has_signalled: false };
     let exit = match started {
-        Ok(connection) => until_exit(context, step, connection, orders).await,
+        Ok(connection) => until_exit(context, step, connection, &mut orders).await,
         // Without a directory nothing was started, so there is nothing to search for.
         Err(failure) => {
             StepExit { empty: matches!(context.directory(step).try_exists(), Ok(false)), ..failure.exit(step) }
         }
     };
+    orders.waiting.close();
     info!("the step ended {}", how_it_ended(exit.wait_status));
     if exit.error.contains("spank: ") {
         warn!("{}", exit.error.escape_debug());
@@ -67,6 +86,9 @@ pub(super) async fn watch(
     context.leases.on_exit(step, &exit);
     context.stored_lease.on_exit(step);
     context.stored_lease.write_lease_file(&context.spool);
+    if !orders.has_signalled && !exit.void {
+        outer_job::delay_exit(exit.wait_status).await;
+    }
     let is_empty = exit.empty;
     // A process that writes a file for the job belongs to the job.
     let exit = StepExit { empty: is_empty && context.writers.of(step.attempt).is_empty(), ..exit };
@@ -89,7 +111,7 @@ async fn until_exit(
     context: &Context,
     step: StepKey,
     mut connection: Option<UnixStream>,
-    mut orders: mpsc::Receiver<ToStep>,
+    orders: &mut Orders,
 ) -> StepExit {
     let dir = context.directory(step);
     let mut unreachable_since = None;
@@ -104,7 +126,7 @@ async fn until_exit(
             Err(_) => _ = unreachable_since.get_or_insert_with(Instant::now),
             Ok(stream) => {
                 unreachable_since = None;
-                if let Some(exit) = exchange(context, step, stream, &mut orders).await {
+                if let Some(exit) = exchange(context, step, stream, orders).await {
                     return exit;
                 }
             }
@@ -218,13 +240,8 @@ fn start_in(
 }
 
 /// Passes orders on and reports, until the supervisor tells the step's exit. `None` if the connection ends before.
-async fn exchange(
-    context: &Context,
-    step: StepKey,
-    stream: UnixStream,
-    orders: &mut mpsc::Receiver<ToStep>,
-) -> Option<StepExit> {
-    let (mut reader, mut writer) = tokio::io::split(stream);
+async fn exchange(context: &Context, step: StepKey, stream: UnixStream, orders: &mut Orders) -> Option<StepExit> {
+    let (mut reader, mut writer) = tokio::io::split(BufReader::new(stream));
     if write_frame(&mut writer, &ToStep { body: Some(to_step::Body::Watch(true)) }).await.is_err() {
         return None;
     }
@@ -248,7 +265,7 @@ async fn exchange(
                 Some(Some(from_step::Body::Exited(record))) => break Some(record),
                 Some(_) => {}
             },
-            Some(order) = orders.recv() => {
+            Some(order) = orders.next() => {
                 // If the supervisor hangs and its buffer is full, `kill_if_hung` ends this write.
                 if write_frame(&mut writer, &order).await.is_err() {
                     break None;

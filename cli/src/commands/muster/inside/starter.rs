@@ -55,6 +55,7 @@ async fn run_daemons(folder: &Folder) -> Result<(), String> {
     }
     let mut node = folder.processes()?;
     node.variables.extend(gpus);
+    node.variables.extend(env::var("SLURM_JOB_ID").map(|id| ("MUSTER_OUTER_JOB_ID", id)));
     drop(reservation);
     node.start_node(&report.node)?;
     let mut warnings = Warnings::catch()?;
