@@ -149,7 +149,8 @@ async fn carry_up(mut up: Streaming<ToTasks>, mut to_step: WriteHalf<BoxStream>)
     }
 }
 
-async fn carry_down(mut from_step: ReadHalf<BoxStream>, down: &Down) {
+async fn carry_down(from_step: ReadHalf<BoxStream>, down: &Down) {
+    let mut from_step = tokio::io::BufReader::new(from_step);
     while let Ok(Some(frame)) = read_frame::<FromStep>(&mut from_step).await {
         let Some(from_step::Body::Tasks(message)) = frame.body else { continue };
         if down.send(Ok(message)).await.is_err() {
