@@ -3,12 +3,14 @@
 
 use std::fs::File;
 use std::io::{self, Read, stdin};
+use std::os::fd::AsFd;
 use std::time::Duration;
 
 use bytes::Bytes;
 use muster_proto::wire::Input;
 use nix::sys::signal::{SigSet, Signal};
 use nix::unistd::{getpgrp, tcgetpgrp};
+use rustix::fs::{FileType, fstat, makedev};
 use tokio::sync::mpsc;
 
 use super::streams;
@@ -24,6 +26,8 @@ const BACKGROUND_PAUSE: Duration = Duration::from_millis(200);
 pub(crate) async fn pump(from: streams::Input, nodes: Vec<mpsc::Sender<Input>>) {
     let (task, mut pieces) = match from {
         streams::Input::Elsewhere => return,
+        // The channel is closed at once. This saves a thread for each step of a batch script.
+        streams::Input::Mine(task) if is_null_device(stdin()) => (task, mpsc::channel(1).1),
         streams::Input::Mine(task) => (task, read_on_a_thread(InForeground)),
         streams::Input::File(file) => (None, read_on_a_thread::<File>(file)),
     };
@@ -40,6 +44,11 @@ async fn send(nodes: &[mpsc::Sender<Input>], input: &Input) {
         // A node that is over takes no more.
         let _over = node.send(input.clone()).await;
     }
+}
+
+/// Linux gives `/dev/null` the numbers 1 and 3 (null(4)).
+fn is_null_device(file: impl AsFd) -> bool {
+    fstat(file).is_ok_and(|it| FileType::from_raw_mode(it.st_mode).is_char_device() && it.st_rdev == makedev(1, 3))
 }
 
 fn read_on_a_thread<R: Read + Send + 'static>(mut source: R) -> mpsc::Receiver<Bytes> {
@@ -70,5 +79,17 @@ impl Read for InForeground {
                 read => return read,
             }
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_other_input_is_taken_for_the_null_device() {
+        let is_null = |path| is_null_device(File::open(path).unwrap());
+        assert_eq!(["/dev/null", "/dev/zero", "/proc/self/stat"].map(is_null), [true, false, false]);
+        assert!(!is_null_device(io::pipe().unwrap().0));
     }
 }
