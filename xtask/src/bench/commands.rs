@@ -36,6 +36,7 @@ pub(super) const LISTINGS: &[Measure] = &[
         take: |site| listing(site, "scontrol", &["show", "job"]),
     },
     Measure { name: "sinfo, ms", more_is_better: false, take: |site| listing(site, "sinfo", &[]) },
+    Measure { name: "sacct -X, ms", more_is_better: false, take: |site| listing(site, "sacct", &["-a", "-X"]) },
 ];
 
 /// Submits 10,000 held jobs.

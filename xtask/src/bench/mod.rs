@@ -9,6 +9,7 @@ mod bad_days;
 mod caller;
 mod commands;
 mod cost;
+mod counters;
 mod decisions;
 mod disk;
 mod distance;
@@ -76,7 +77,7 @@ pub(crate) enum Peer {
 impl Peer {
     fn start(&self) -> Result<Site> {
         match self {
-            Self::Slurm => Site::slurm(),
+            Self::Slurm => Site::slurm(&[]),
             Self::Other(folder) => Site::other(folder),
         }
     }
@@ -88,7 +89,10 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
         bail!("--rounds must be at least 1");
     }
     let muster = Site::muster()?;
-    let peer = plan.against.as_ref().map(Peer::start).transpose()?;
+    let peer = match &plan.against {
+        Some(Peer::Slurm) => Some(Site::slurm(&[("MUSTER_PEER_ACCOUNTING", "yes")])?),
+        other => other.as_ref().map(Peer::start).transpose()?,
+    };
     println!("machine: {}", disk::machine());
     println!("disk: {:.0} fsyncs/s (4 KiB appended, fdatasync, below the state directory)", disk::fsyncs(&muster)?);
     compare(commands::MEASURES, &muster, peer.as_ref(), plan.rounds)?;

@@ -44,12 +44,14 @@ impl Site {
         Ok(Self { name, directory, path, stop: vec![script, "stop".into()] })
     }
 
-    /// One slurmctld, and four nodes of the same size, by `deploy/peer`.
-    pub(super) fn slurm() -> Result<Self> {
+    /// One slurmctld, and four nodes of the same size, by `deploy/peer` with these variables.
+    pub(super) fn slurm(variables: &[(&str, &str)]) -> Result<Self> {
         let directory = fresh_directory("slurm-bench")?;
         let script = deploy("peer");
         eprintln!("starting Slurm in {}", directory.display());
-        let status = Command::new(&script).arg("start").arg(&directory).stdout(std::io::stderr()).status()?;
+        let mut start = Command::new(&script);
+        start.arg("start").arg(&directory).envs(variables.iter().copied());
+        let status = start.stdout(std::io::stderr()).status()?;
         ensure!(status.success(), "deploy/peer start failed");
         let path = format!("{}:{}", directory.join("bin").display(), std::env::var("PATH").unwrap_or_default());
         let stop = vec![script, "stop".into(), directory.display().to_string()];
