@@ -6,11 +6,12 @@
 use muster_dialect::memory::print_mib;
 use muster_dialect::state::JobState;
 use muster_dialect::time::{UNLIMITED_S, long};
+use muster_proto::durable::JobKind;
 use muster_proto::wire::Advice;
 
 use super::gpus::UnusedGpus;
 use super::memory::{MemoryUnit, has_fixed_layout};
-use super::steps::{FixedBySteps, has_failed_step, has_shared_memory, task_cpu_ms};
+use super::steps::{FixedBySteps, has_failed_step, has_shared_memory, srun_steps, task_cpu_ms};
 use super::trial::{Grant, Trial, note, time, with_margin};
 use crate::own::efficiency::used_cpu_ms;
 use crate::own::measured::{is_cpu_time_complete, node_memory, shortage};
@@ -93,7 +94,14 @@ impl Needs<'_> {
         if 2 * amount > u64::from(self.trial.asked.request.cpus_per_task) || self.trial.has_tres_on_line() {
             return None;
         }
-        Some(Advice { option: CPUS_PER_TASK.to_owned(), value: amount.to_string(), amount, why: self.cpu_sentence() })
+        let mut why = self.cpu_sentence();
+        // A step's record does not tell an inherited amount from the same amount in a variable.
+        if self.job.spec.kind() == JobKind::Batch
+            && srun_steps(self.job).any(|step| u64::from(step.cpus_per_task) > amount)
+        {
+            why += " If the script sets SRUN_CPUS_PER_TASK to a number, change that too.";
+        }
+        Some(Advice { option: CPUS_PER_TASK.to_owned(), value: amount.to_string(), amount, why })
     }
 
     /// Adds less memory, or the memory that the changes would take away.

@@ -33,14 +33,15 @@ fn set_line(job: &mut Job, line: &str) {
 }
 
 /// On a node with 6,000 MiB, where a job may run for an hour.
+fn grant(spec: JobSpec) -> Option<Allocation> {
+    let cpus = spec.request.cpus_per_task;
+    let mem_mib = spec.request.mem_per_cpu_mib.map_or(4_000, |mib| mib * u64::from(cpus));
+    let nodes = vec![NodeAllocation { cpus, mem_mib, ..NodeAllocation::default() }];
+    (mem_mib <= 6_000 && spec.timing.time_limit_s <= Some(3_600))
+        .then_some(Allocation { nodes, ..Allocation::default() })
+}
+
 fn next(mut jobs: Vec<Job>) -> NextRun {
-    let grant = |spec: JobSpec| {
-        let cpus = spec.request.cpus_per_task;
-        let mem_mib = spec.request.mem_per_cpu_mib.map_or(4_000, |mib| mib * u64::from(cpus));
-        let nodes = vec![NodeAllocation { cpus, mem_mib, ..NodeAllocation::default() }];
-        (mem_mib <= 6_000 && spec.timing.time_limit_s <= Some(3_600))
-            .then_some(Allocation { nodes, ..Allocation::default() })
-    };
     jobs[0].info.advice = advise(&jobs, &grant);
     NextRun::of(&jobs)
 }
@@ -78,6 +79,18 @@ fn amounts_that_a_step_has_not_inherited_are_kept() {
             spec.mem_per_cpu_mib = Some(mib);
         });
         assert_eq!(options.contains("--mem-per-cpu=400M"), is_lowered, "{options}");
+    }
+}
+
+#[test]
+fn fewer_cpus_come_with_a_warning_if_a_step_of_the_script_had_more() {
+    for (kind, cpus, warns) in [(JobKind::Batch, 4, true), (JobKind::Batch, 1, false), (JobKind::Run, 4, false)] {
+        let mut job = run(JobState::Completed, 400, 300);
+        job.spec.set_kind(kind);
+        step(&mut job).spec.as_mut().unwrap().cpus_per_task = cpus;
+        let advice = advise(&[job], &grant);
+        assert_eq!(advice[0].option, "--cpus-per-task");
+        assert_eq!(advice[0].why.contains("SRUN_CPUS_PER_TASK"), warns);
     }
 }
 
