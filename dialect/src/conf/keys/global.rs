@@ -56,7 +56,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     acted("CliFilterParameters", List, ""),
     acted_words("CliFilterPlugins", Plugins("cli_filter", &["none", "lua", "syslog", "user_defaults"]), "", &["none", "lua", "syslog", "user_defaults"]),
     acted("ClusterName", Text, ""),
-    acted_words("CommunicationParameters", Options(words::COMMUNICATION), "", &["disable_http"]),
+    acted_words("CommunicationParameters", Options(words::COMMUNICATION), "", &["disable_http", "EnableIPv6", "NoInAddrAny"]),
     inert("CompleteWait", Number(U16), "0"),
     acted("CpuFreqDef", Text, ""),
     acted("CpuFreqGovernors", Words(words::CPU_GOVERNORS), "OnDemand,Performance,UserSpace"),

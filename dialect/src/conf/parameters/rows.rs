@@ -60,7 +60,7 @@ pub const BLOCK_AS_NODE_RANK: Word = word("TopologyParam", "BlockAsNodeRank", Fl
 #[rustfmt::skip]
 pub const DRAGONFLY: Word = word("TopologyParam", "Dragonfly", Flag, "", "A job that fits below no leaf switch is spread over many.");
 pub const TOPO_OPTIONAL: Word =
-    word("TopologyParam", "TopoOptional", Flag, "", "Only jobs with `--switches` follow a tree.");
+    word("TopologyParam", "TopoOptional", Flag, "", "Only jobs with `--switches` or `--exclusive=topo` follow a tree.");
 pub const SWITCH_AS_NODE_RANK: Word =
     word("TopologyParam", "SwitchAsNodeRank", Flag, "", "The nodes of a job are ordered by their leaf switches.");
 #[rustfmt::skip]
@@ -137,6 +137,8 @@ pub const ALL: &[Word] = &[
     word("BcastParameters", "DestDir", Text, "", "The directory for `srun --bcast` without a path."),
     word("BcastParameters", "send_libs", Flag, "", "The libraries of a program are sent with it."),
     word("CommunicationParameters", "disable_http", Flag, "", "Controllers refuse to show metrics. `/healthz`, `/readyz` and the REST API stay."),
+    word("CommunicationParameters", "EnableIPv6", Flag, "", "The same as `NoInAddrAny`. Addresses of IPv6 also work without it."),
+    word("CommunicationParameters", "NoInAddrAny", Flag, "", "A node whose address is its host name does not listen on all IPv4 addresses."),
     word("DependencyParameters", "kill_invalid_depend", Flag, "", "A job whose dependency can never be satisfied is cancelled."),
     DISABLE_GPU_ACCT,
     word("JobAcctGatherParams", "NoShared", Flag, "", "Without cgroups, the memory of a process leaves out its shared pages."),

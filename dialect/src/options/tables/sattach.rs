@@ -17,8 +17,6 @@ pub const SATTACH: Table = Table {
         Opt::short('u', "usage", No).about("", "show the options in brief"),
         Opt::short('V', "version", No).about("", "print the version"),
         Opt::short('v', "verbose", No).about("", "say more; may be given again"),
-        Opt::long("debugger-test", No)
-            .about("", "act as under a debugger")
-            .refused("there is no interface for debuggers"),
+        Opt::long("debugger-test", No).about("", "act as under a debugger").refused("debuggers attach to srun instead"),
     ],
 };
