@@ -169,7 +169,7 @@ fn action(rule: AutomaticRule) -> &'static str {
         AutomaticRule::TimeoutLoss => "sets a silent node DOWN after SlurmdTimeout",
         AutomaticRule::Fence => "switches a lost node off, with the agents of fence.conf",
         AutomaticRule::SuspectNodes => "drains a node that fails every job, with muster_suspect_nodes",
-        AutomaticRule::PrologEpilog => "drains a node whose prolog, epilog or SPANK plug-in fails",
+        AutomaticRule::PrologEpilog => "drains a node whose prolog, epilog or SPANK plugin fails",
         AutomaticRule::Move => "moves a job off a node in the state FAIL, for quick restarts",
         AutomaticRule::Hang => "ends a job without progress, for --hang-timeout",
         AutomaticRule::IdleGpus => "cancels a job whose GPUs are idle, with muster_idle_gpu_end",

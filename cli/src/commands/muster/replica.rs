@@ -15,7 +15,7 @@ use crate::connect::{Reach, Refusal, block_on};
 const PAUSE: Duration = Duration::from_millis(250);
 
 pub(super) const STATUS: &[Subcommand] = &[Subcommand::new("status", list)
-    .about("", "show the controllers, and which of them is the leader")
+    .about("", "show the controllers, the leader, and the state of high availability (HA)")
     .exit_codes("1 if no leader answers, or if its state is not the one that the nodes follow")
     .options(&[JSON])];
 
