@@ -13,6 +13,9 @@ expect "salloc: Granted job allocation N~salloc: Nodes n1 are ready for job~sall
 as alice salloc -n1 /nonexist 2>err
 expect 1 $?
 expect_part 'Unable to find command "/nonexist"' "$(cat err)"
+run salloc -D /nonexist true
+expect 1 "$RC" "the exit code without a directory"
+expect_part 'chdir(/nonexist): No such file or directory' "$ERR"
 eventually 15 is_idle
 as alice salloc --no-shell -n1 2>err
 expect 0 $? --no-shell

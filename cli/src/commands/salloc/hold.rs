@@ -1,8 +1,10 @@
 //! While the command runs: the allocation is watched, signals are passed on, and at the end it is given back.
 
 use std::os::unix::process::ExitStatusExt;
+use std::path::Path;
 use std::process::ExitStatus;
 
+use muster_dialect::raw;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use tokio::process::Child;
@@ -31,7 +33,7 @@ impl Held<'_> {
     ) -> u8 {
         let mut child = match program.start(environment, directory) {
             Ok(child) => child,
-            Err(error) => return self.cannot_start(program, &error).await,
+            Err(error) => return self.cannot_start(program, directory, &error).await,
         };
         let (status, revoked) = self.watch(&mut child, program.interactive, signals).await;
         if !revoked {
@@ -42,10 +44,13 @@ impl Held<'_> {
         exit_code(status)
     }
 
-    async fn cannot_start(&self, program: &Program, error: &std::io::Error) -> u8 {
+    async fn cannot_start(&self, program: &Program, directory: Option<&str>, error: &std::io::Error) -> u8 {
         let name = &program.words[0];
-        match error.kind() {
-            std::io::ErrorKind::NotFound => {
+        // The dot needs the right to enter the directory.
+        let closed = directory.filter(|path| !Path::new(&raw::name(path)).join(".").exists());
+        match (closed, error.kind()) {
+            (Some(path), _) => self.reporter.error(&format!("chdir({path}): {}", os_error(error))),
+            (None, std::io::ErrorKind::NotFound) => {
                 self.reporter.error(&format!("_fork_command: Unable to find command \"{name}\""));
             }
             _ => self.reporter.error(&format!("_fork_command: Unable to exec command \"{name}\": {}", os_error(error))),
