@@ -25,7 +25,7 @@ const CROWDED_FOR: Duration = Duration::from_millis(200);
 /// Whether a command may be held.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Patience {
-    /// It leaves at once. Held commands leave before it, so the order stays.
+    /// It leaves at once. It releases the held commands first, so it overtakes no report.
     None,
     /// It is held in a crowd, but makes none: the nodes of one wide step report at the same time.
     Report,
