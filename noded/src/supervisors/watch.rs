@@ -43,15 +43,14 @@ const ATTACH_RETRY_MAX: Duration = Duration::from_millis(250);
 /// The orders for one step.
 struct Orders {
     waiting: mpsc::Receiver<ToStep>,
-    /// One of those that were taken sends a signal.
+    /// One of those that were taken sends SIGKILL or SIGTERM.
     has_signalled: bool,
 }
 
 impl Orders {
     async fn next(&mut self) -> Option<ToStep> {
-        use to_step::Body::{End, Kill, Signal};
         let order = self.waiting.recv().await?;
-        self.has_signalled |= matches!(order.body, Some(End(_) | Kill(_) | Signal(_)));
+        self.has_signalled |= outer_job::is_deadly(&order);
         Some(order)
     }
 }
@@ -78,7 +77,6 @@ pub(super) async fn watch(
             StepExit { empty: matches!(context.directory(step).try_exists(), Ok(false)), ..failure.exit(step) }
         }
     };
-    orders.waiting.close();
     info!("the step ended {}", how_it_ended(exit.wait_status));
     if exit.error.contains("spank: ") {
         warn!("{}", exit.error.escape_debug());
