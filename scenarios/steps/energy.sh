@@ -4,6 +4,8 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 need cc ipmi_sim ipmitool
+# A meter that needs more than half a second gives an estimate, so other scenarios must not keep it waiting.
+renice -n -10 -p $$ >/dev/null 2>&1
 
 put() { echo "$2" >"$1.new" && mv "$1.new" "$1"; }
 # rapl JOULES: sets all counters. Only the package and its memory count, so the node has twice as much.
