@@ -9,5 +9,7 @@ mkdir "$DIR/log/demo"
 MUSTER_BIN_DIR=$BIN MUSTER_DEMO_DIR=$DIR/log/demo "$SCENARIOS/../deploy/demo" --fence >"$DIR/log/demo.out" 2>&1
 expect 0 $? "$(tail -n 1 "$DIR/log/demo.out")"
 expect 3 "$(grep -c 'Its BMC says: power is off' "$DIR/log/demo.out")"
-expect 3 "$(grep -c 'is back with a new boot id' "$DIR/log/demo.out")"
+# A node that is back early can get the job again, and is then switched off twice.
+fenced=$(awk '/^Muster has switched/ { print $4 }' "$DIR/log/demo.out" | sort -u)
+expect "$fenced" "$(awk '/is back with a new boot id/ { print $1 }' "$DIR/log/demo.out")" "the nodes that are back"
 expect "1 2 3 4" "$(cut -d' ' -f1 "$DIR/log/demo/fence/work/attempts" | uniq | paste -sd' ')" "the order of attempts"

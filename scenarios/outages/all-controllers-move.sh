@@ -31,6 +31,8 @@ expect_accepted "at the new addresses"
 until_true 60 "the controllers" do_all_vote || exit 1
 touch "$DIR/moved"
 await 50 'salloc.ended sbatch.ended' words ls salloc.ended sbatch.ended
+# n1 has found the controllers by itself. With the rule, it would be drained for its closed port.
+nft delete table ip calls
 await 20 '' squeue -h -t R
 # This node was off, and has the old addresses in its spool.
 start_node n2
