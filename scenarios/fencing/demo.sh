@@ -12,4 +12,5 @@ expect 3 "$(grep -c 'Its BMC says: power is off' "$DIR/log/demo.out")"
 # A node that is back early can get the job again, and is then switched off twice.
 fenced=$(awk '/^Muster has switched/ { print $4 }' "$DIR/log/demo.out" | sort -u)
 expect "$fenced" "$(awk '/is back with a new boot id/ { print $1 }' "$DIR/log/demo.out")" "the nodes that are back"
-expect "1 2 3 4" "$(cut -d' ' -f1 "$DIR/log/demo/fence/work/attempts" | uniq | paste -sd' ')" "the order of attempts"
+cd "$DIR/log/demo/fence" || exit 1
+expect "1 2 3 4" "$(cut -d' ' -f1 work/attempts | uniq | paste -sd' ')" "the order of attempts"
