@@ -174,7 +174,7 @@ mod tests {
         for _ in 0..5 {
             send(Patience::Client, 100);
         }
-        assert_eq!(queue.recv_many(&mut Vec::new(), 32).await, 10);
+        assert_eq!(numbers(&mut queue).len(), 10);
     }
 
     #[tokio::test(start_paused = true)]
