@@ -37,6 +37,8 @@ const UNKNOWN_MAX: Duration = Duration::from_secs(600);
 const INVALID_JOB: u32 = 2017;
 /// The node's error if the step belongs to another user.
 const ACCESS_DENIED: u32 = 2002;
+/// The wait status of tasks whose end nobody can report, for example because their job was requeued: SIGKILL.
+const NOT_REPORTED: u32 = 9;
 /// How long the last acknowledgement may take to be heard.
 const FAREWELL: Duration = Duration::from_millis(500);
 
@@ -354,8 +356,11 @@ impl Link {
         if now.failed_nodes.contains(&self.place.node) {
             return Some(StepOutcome { node_failed: true, wait_status: 0 });
         }
+        if !now.known {
+            return Some(StepOutcome { node_failed: false, wait_status: NOT_REPORTED });
+        }
         let step = now.step.and_then(|info| info.step?.progress).unwrap_or_default();
-        if now.known && !now.reached && step.state() != StepState::Ended {
+        if !now.reached && step.state() != StepState::Ended {
             return None;
         }
         Some(StepOutcome { node_failed: step.cause() == EndCause::NodeFail, wait_status: step.wait_status })

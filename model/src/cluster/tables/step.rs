@@ -15,6 +15,9 @@ use muster_proto::durable::{
 use crate::cluster::tables::job::node_is_over;
 use crate::resources::BitSet;
 
+/// The wait status of a step that was ended without a node's report: SIGTERM, as for a step whose tasks had not started.
+const CUT_SHORT: u32 = 15;
+
 /// One step.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Step {
@@ -68,7 +71,8 @@ impl Step {
     }
 }
 
-/// Marks `record` as ended if the attempt is over on all nodes that did not report the step's end.
+/// Marks `record` as ended if the attempt is over on all nodes that did not report the step's end. If one of
+/// them never launched the step, it was cancelled with its job. This is for views: apply does not call it.
 pub fn settle(record: &mut StepRecord, attempt: &Attempt) {
     let progress = record.progress.get_or_insert_default();
     if progress.state() == StepState::Ended {
@@ -84,9 +88,20 @@ pub fn settle(record: &mut StepRecord, attempt: &Attempt) {
     let Some(last) = open.map(|(_, part)| over.get(&part.node)).collect::<Option<Vec<_>>>() else { return };
     progress.set_state(StepState::Ended);
     progress.end_ms = last.iter().map(|node| node.since_ms).max().unwrap_or(0).max(progress.start_ms);
+    let died = last.iter().any(|node| node.phase() == NodePhase::ProvenDead);
+    let started = BitSet::from_bytes(&progress.started);
+    let was_launched = (0..).zip(&record.nodes).all(|(at, _)| started.contains(at));
+    let cause = match (died, was_launched) {
+        (true, _) => EndCause::NodeFail,
+        (false, true) => EndCause::Exited,
+        (false, false) => EndCause::Cancelled,
+    };
     if progress.cause() == EndCause::None {
-        let died = last.iter().any(|node| node.phase() == NodePhase::ProvenDead);
-        progress.set_cause(if died { EndCause::NodeFail } else { EndCause::Exited });
+        progress.set_cause(cause);
+    }
+    let was_cut_short = !matches!(progress.cause(), EndCause::Exited | EndCause::NodeFail);
+    if was_cut_short && progress.wait_status == 0 {
+        progress.wait_status = CUT_SHORT;
     }
 }
 

@@ -111,9 +111,32 @@ fn a_step_whose_node_died_is_over_and_a_requeued_job_begins_without_steps() {
     assert_eq!((past.len(), past[0].progress.as_ref().unwrap().state()), (2, StepState::Pending), "as it was reported");
     let dead = muster_proto::durable::AttemptNode { phase: 6, since_ms: 9, ..Default::default() };
     let mut shown = past[0].clone();
-    settle(&mut shown, &muster_proto::durable::Attempt { nodes: vec![dead], ..Default::default() });
+    let attempt = muster_proto::durable::Attempt { nodes: vec![dead], ..Default::default() };
+    settle(&mut shown, &attempt);
     let progress = shown.progress.unwrap();
     assert_eq!((progress.state(), progress.cause(), progress.end_ms), (StepState::Ended, EndCause::NodeFail, 9));
+
+    let mut cancelled = past[0].clone();
+    cancelled.progress.as_mut().unwrap().set_cause(EndCause::Cancelled);
+    settle(&mut cancelled, &attempt);
+    assert_eq!(cancelled.progress.unwrap().wait_status, 15, "with 0 it would be listed as COMPLETED");
+}
+
+#[test]
+fn a_step_that_its_node_never_launched_is_cancelled_and_one_that_succeeded_stays_so() {
+    let mut scene = Scene::up();
+    let sluid = many(&mut scene);
+    scene.exit(sluid, 0, 7, 0);
+    scene.cancel(ALICE, 1);
+    scene.released(sluid, 0);
+
+    let job = scene.job(sluid);
+    let end = |step_id| {
+        let progress = job.step_record(job.step(step_id).unwrap()).progress.unwrap();
+        (progress.cause(), progress.wait_status)
+    };
+    assert_eq!(end(7), (EndCause::Exited, 0));
+    assert_eq!(end(8), (EndCause::Cancelled, 15));
 }
 
 #[test]
