@@ -19,12 +19,13 @@ expect "" "$({ scontrol show node; scontrol show partition; } | grep CpuBind)" "
 run scontrol update NodeName=n1 CpuBind=board
 expect "1 scontrol: error: Invalid input CpuBind=board" "$RC $ERR"
 
-# no_file_cache.
+# no_file_cache. The task waits for a sample, because without one the kernel's peak is all that is known.
 truncate -s 150M mapped
 has_large_peak() {
   local job
-  job=$(srun -Q --mem=300 python3 -Sc 'import mmap, os
+  job=$(srun -Q --mem=300 python3 -Sc 'import mmap, os, time
 mmap.mmap(os.open("mapped", os.O_RDONLY), 0, prot=mmap.PROT_READ)[::4096]
+time.sleep(2)
 print(os.environ["SLURM_JOB_ID"])')
   await_state "$job" COMPLETED
   sacct -nP -j "$job.0" -o maxrss --noconvert | awk '{ print ($1 > 150000000 ? "yes" : "no") }'
