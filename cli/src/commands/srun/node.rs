@@ -37,7 +37,7 @@ const UNKNOWN_MAX: Duration = Duration::from_secs(600);
 const INVALID_JOB: u32 = 2017;
 /// The node's error if the step belongs to another user.
 const ACCESS_DENIED: u32 = 2002;
-/// The wait status of tasks whose end nobody can report, for example because their job was requeued: SIGKILL.
+/// If the cluster no longer knows a step, for example after a requeue, its unfinished tasks count as killed by SIGKILL.
 const NOT_REPORTED: u32 = 9;
 /// How long the last acknowledgement may take to be heard.
 const FAREWELL: Duration = Duration::from_millis(500);

@@ -15,7 +15,7 @@ use muster_proto::durable::{
 use crate::cluster::tables::job::node_is_over;
 use crate::resources::BitSet;
 
-/// The wait status of a step that was ended without a node's report: SIGTERM, as for a step whose tasks had not started.
+/// If a step was cancelled and a node never reported its end, it counts as killed by SIGTERM.
 const CUT_SHORT: u32 = 15;
 
 /// One step.
