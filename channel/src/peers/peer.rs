@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use thiserror::Error;
+use tokio::sync::watch;
 
 use super::identity::{Identity, KeyId, Role};
 use crate::connections::connection::Connection;
@@ -76,15 +77,38 @@ pub struct Peer {
     rules: Rules,
     /// If it was accepted by [`crate::serve`].
     connection: Option<Arc<Connection>>,
+    /// If another controller passes the connection on.
+    relay: Option<Arc<Relay>>,
+}
+
+/// The controller that passes a connection on.
+#[derive(Debug)]
+struct Relay {
+    name: String,
+    /// The relay cannot read the credentials, so it is told whose connection it carries.
+    holder: watch::Sender<Option<Holder>>,
 }
 
 impl Peer {
     /// A peer of a site without TLS.
     pub fn plain(address: String) -> Self {
-        Self { address, is_local: false, proof: Proof::Clear, key: None, rules: Rules::default(), connection: None }
+        let rules = Rules::default();
+        Self { address, is_local: false, proof: Proof::Clear, key: None, rules, connection: None, relay: None }
     }
 
-    /// The same for a TCP connection. It is local if it uses loopback, or if both addresses are the same.
+    /// The origin of a connection that the controller `relay` passes on. It is never local. The receiver learns whose connection it
+    /// is, as soon as a request has proven that.
+    pub fn relayed(address: String, relay: String) -> (Self, watch::Receiver<Option<Holder>>) {
+        let (holder, proven) = watch::channel(None);
+        (Self { relay: Some(Arc::new(Relay { name: relay, holder })), ..Self::plain(address) }, proven)
+    }
+
+    /// The name of the controller that passes this connection on. `None`: the connection is direct.
+    pub fn relay(&self) -> Option<&str> {
+        self.relay.as_ref().map(|relay| relay.name.as_str())
+    }
+
+    /// The peer of a TCP connection without TLS. It is local if it uses loopback, or if both addresses are the same.
     pub(crate) fn of_tcp(from: SocketAddr, to: Option<SocketAddr>) -> Self {
         let is_local = from.ip().to_canonical().is_loopback() || to.is_some_and(|to| to.ip() == from.ip());
         Self { is_local, ..Self::plain(from.to_string()) }
@@ -127,7 +151,11 @@ impl Peer {
     /// connections: then the request has to be refused, and the connection is closed soon.
     #[must_use]
     pub fn proved(&self, holder: Holder) -> bool {
-        self.connection.as_ref().is_none_or(|connection| connection.proved(holder))
+        let has_place = self.connection.as_ref().is_none_or(|connection| connection.proved(holder));
+        if has_place && let Some(relay) = &self.relay {
+            relay.holder.send_replace(Some(holder));
+        }
+        has_place
     }
 
     /// The holder whose share a request on this connection uses, until its own credential is checked.
@@ -235,6 +263,14 @@ mod tests {
         assert!(!private("10.0.0.8:5", "10.0.0.7:6817") && !private("10.0.0.8:5", ""));
         assert!(peer("10.0.0.8:5", "10.0.0.7:6817").over_tls(None, ALL).is_private());
         assert!(!peer("10.0.0.8:5", "10.0.0.7:6817").in_the_clear(ALL).is_private());
+    }
+
+    #[test]
+    fn a_relayed_connection_is_never_local_and_its_relay_learns_its_holder() {
+        let (peer, holder) = Peer::relayed("127.0.0.1:5".into(), "c2".into());
+        assert_eq!((peer.is_private(), peer.relay(), *holder.borrow()), (false, Some("c2"), None));
+        assert!(peer.over_tls(None, ALL).proved(Holder::User(7)));
+        assert_eq!(*holder.borrow(), Some(Holder::User(7)));
     }
 
     #[test]
