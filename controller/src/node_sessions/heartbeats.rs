@@ -89,6 +89,8 @@ struct Heartbeats {
     gpu_reports: GpuReports,
     /// SLUIDs of the jobs that have a silent node.
     partly_silent: Arc<BTreeSet<u64>>,
+    standstill: BTreeSet<u32>,
+    uncallable: BTreeSet<u32>,
     /// When this leadership began. Earlier heartbeats do not count. `None`: this controller does not lead.
     leading_since: Option<Instant>,
 }
@@ -254,6 +256,24 @@ impl NodeHeartbeats {
     /// The SLUIDs of the jobs that have a silent node which is not lost yet.
     pub(crate) fn partly_silent(&self) -> Arc<BTreeSet<u64>> {
         self.lock().partly_silent.clone()
+    }
+
+    pub(crate) fn set_standstill(&self, nodes: BTreeSet<u32>) {
+        self.lock().standstill = nodes;
+    }
+
+    /// The silent nodes for which `SlurmdTimeout` stands still.
+    pub(crate) fn standstill(&self) -> BTreeSet<u32> {
+        self.lock().standstill.clone()
+    }
+
+    pub(crate) fn set_uncallable(&self, nodes: BTreeSet<u32>) {
+        self.lock().uncallable = nodes;
+    }
+
+    /// The nodes that have a session, and whose port this leader cannot connect to.
+    pub(crate) fn uncallable(&self) -> BTreeSet<u32> {
+        self.lock().uncallable.clone()
     }
 
     /// Orders that nodes refused, summed over all nodes that were heard.
