@@ -9,6 +9,7 @@ unpack 1
 stores=$DIR/state/plain
 checksums() { find "$1" -type f -exec cksum {} + | sort; }
 levels_of_controllers() { muster upgrade status --json | jq '.replicas[].feature_level' | xargs; }
+newest=$(sed -nE 's/^\| ([0-9]+) \|.*/\1/p' "$SCENARIOS/../docs/reference/feature-levels.md" | tail -n 1)
 
 before=$(checksums "$stores/c1")
 run muster-controller -D --name c1
@@ -45,6 +46,6 @@ await 30 '' squeue -h -n half-done
 expect '' "$(cd "$DIR/spool" && ls -d n1/job00017 n1/steps/17.* 2>/dev/null)" "files of format 1 in the spool"
 
 # Accounts need the newest feature level. Each controller reports its own when it starts.
-await 30 '12 12 12' levels_of_controllers
+await 30 "$newest $newest $newest" levels_of_controllers
 must muster upgrade finish
-expect 12 "$(muster upgrade status --json | jq .feature_level)"
+expect "$newest" "$(muster upgrade status --json | jq .feature_level)"
