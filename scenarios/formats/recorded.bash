@@ -80,6 +80,17 @@ list_format_2_level_11() {
   ask sacct -aP -S 2020-01-01 -D --name=resumes -o jobid,state,restarts,maxrss
 }
 
+list_format_2_level_12() {
+  list_format_2_level_11
+  ask automation_modes
+  ask automatic_decisions
+  ask sacct -aPX -S 2020-01-01 -o jobid,jobname,timelimit
+}
+
+automation_modes() { muster automation status --json | jq -c '[.paused, (.rules[] | select(.mode != "enforced") | .rule, .mode)]'; }
+
+automatic_decisions() { muster automation status --json | jq -c '.decisions[] | [.at_ms, .rule, .decision, .node, .job_id]'; }
+
 power_rules() { muster power show --json | jq -c '.rules[] | [.name, .budget_watts]'; }
 
 # unpack FORMAT: the files of that recording, on the recorded machine. Only munged runs.
