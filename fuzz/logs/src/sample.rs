@@ -61,6 +61,11 @@ mod tests {
         replay(11);
     }
 
+    #[test]
+    fn random_logs_give_the_rows_of_release_0_4_0() {
+        replay(12);
+    }
+
     fn replay(level: u32) {
         let file = std::fs::File::open(format!("{}/samples/level-{level}.gz", env!("CARGO_MANIFEST_DIR"))).unwrap();
         let mut bytes = Vec::new();
