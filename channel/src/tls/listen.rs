@@ -174,12 +174,13 @@ impl Acceptance {
         let address = peer.address.clone();
         let greeted = match self.first_message(stream, &address).await {
             Ok(first) => self.answer(first, peer).await,
-            // A probe of the port, as from the leader or the doctor, closes its connection without a message.
-            Err(why) if why.kind() == io::ErrorKind::UnexpectedEof => return,
             Err(why) => Err(why),
         };
         match greeted {
             Ok(ready) => drop(self.ready.send(ready).await),
+            Err(why) if has_hung_up(&why) => {
+                tracing::debug!(peer = address, "the peer left during the handshake: {why}")
+            }
             Err(why) => self.note(&address, &why.to_string()),
         }
     }
@@ -239,6 +240,12 @@ async fn begin(stream: BoxStream) -> io::Result<FirstMessage> {
         clear if is_http(clear) => Ok(FirstMessage::Clear(stream)),
         _ => Err(io::Error::other("neither TLS nor HTTP")),
     }
+}
+
+/// That is no refusal. A command calls several controllers and leaves the slower ones, and a probe of the port sends nothing.
+fn has_hung_up(why: &io::Error) -> bool {
+    use io::ErrorKind::{BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected, UnexpectedEof};
+    matches!(why.kind(), UnexpectedEof | BrokenPipe | ConnectionReset | ConnectionAborted | NotConnected)
 }
 
 fn late() -> io::Error {
