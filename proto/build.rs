@@ -33,6 +33,7 @@ fn main() {
         "wire/client.proto",
         "wire/joining.proto",
         "wire/node.proto",
+        "wire/relay.proto",
         "wire/replica.proto",
     ];
     for file in files.iter().chain(&["parts.rs"]) {

@@ -41,7 +41,8 @@ pub mod tls;
 pub mod x11;
 
 pub use client::{
-    CallError, Client, ClientOptions, CurrentControllers, NodeCaller, Question, Saving, VALIDITY_MS, Watching, dial,
+    CallError, Client, ClientOptions, CurrentControllers, NoRoute, NodeCaller, Question, Route, RouteFinder, STALL,
+    Saving, VALIDITY_MS, Watching, dial, dial_for_relays,
 };
 pub use connections::shares::{Holder, Share, Shares};
 pub use credentials::{
@@ -56,10 +57,13 @@ pub use files::{
 pub use groups::{group_id, group_name};
 pub use home::{Home, INSIDE_VARIABLE, SITE_CONF, inside_folder, replace_file};
 pub use names::{Names, controller_audience};
-pub use network::{AllAddresses, BoxFuture, BoxStream, Listener, Net, Tcp, listen_host, listen_unix, look_up};
+pub use network::{
+    AllAddresses, BoxFuture, BoxStream, Handover, Listener, Net, RELAY_MESSAGE_BYTES_MAX, RelayFrames, Tcp, Tunnel,
+    handed_listener, listen_host, listen_unix, look_up,
+};
 pub use peers::peer::Peer;
 pub use platform::{FreeMemory, Platform, Random, WallClock};
-pub use server::{PortKind, serve, serve_for};
+pub use server::{PortKind, divert_relays, serve, serve_for};
 pub use session_tokens::{SESSION_ID_BYTES, SESSION_KEY_BYTES, SessionKey, Window};
 pub use slurm_key::{DaemonAuth, KeyClient, KeyFiles, RunFolder};
 pub use symlinks::link_flags;

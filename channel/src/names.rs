@@ -34,7 +34,7 @@ impl Names {
 
     /// The audience of a credential that is sent to `address`.
     pub fn audience(&self, address: &str) -> String {
-        controller_audience(self.names().get(address).map_or("", String::as_str))
+        controller_audience(&self.name(address))
     }
 
     /// Remembers the name of the controller at `address`. Returns whether it is new.
@@ -44,6 +44,11 @@ impl Names {
             names.clear();
         }
         names.insert(address.to_owned(), name.to_owned()).is_none_or(|before| before != name)
+    }
+
+    /// Empty if it is not known.
+    pub(crate) fn name(&self, address: &str) -> String {
+        self.names().get(address).cloned().unwrap_or_default()
     }
 
     pub(crate) fn knows(&self, address: &str) -> bool {

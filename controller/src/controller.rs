@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use muster_channel::outside::Thing;
-use muster_channel::{Credentials, Listener, Platform, PortKind, serve_for};
+use muster_channel::{Credentials, Listener, Platform, PortKind, divert_relays, handed_listener, serve_for};
 use muster_dialect::conf::Config;
 use muster_model::config::InForce;
 use muster_raft_store::{OpenError, Replica, StoreKind, peek};
@@ -15,6 +15,7 @@ use tonic::service::Routes;
 
 use crate::auth::token_key_things;
 use crate::context::{ControllerContext, ControllerParts};
+use crate::raft_server::RaftServer;
 use crate::services::health::{HealthChecks, SiteChecks, Situation};
 use crate::services::users::Users;
 use crate::settings::{Settings, advertised_address};
@@ -83,6 +84,9 @@ impl Controller {
         let local_config =
             parsed.config.ok_or_else(|| StartError::Config(config::diagnostics(&parsed.diagnostics).0))?;
         let client = listen(&platform, &settings.client_listen).await?;
+        let (to_relayed, relayed) = handed_listener(settings.client_listen.clone());
+        let relayed = platform.net.secure_listener(relayed);
+        let relayed = relayed.map_err(|why| StartError::Listen { address: settings.client_listen.clone(), why })?;
         let raft = settings.raft_runtime.clone().unwrap_or_else(Handle::current);
         let replica = listen_on(&raft, &platform, &settings.replica_listen).await?;
         let store = peek(&settings.store)?;
@@ -116,17 +120,19 @@ impl Controller {
             }
         };
         let stop = watch::Sender::new(false);
-        let mut serving = vec![
-            serve_port(
-                &Handle::current(),
-                &controller,
-                PortKind::Own,
-                client,
-                routes::client_routes(controller.clone()),
-                &stop,
-            ),
-            serve_port(&raft, &controller, PortKind::Own, replica, routes::raft_routes(controller.clone()), &stop),
+        let (workers, raft_server) = (Handle::current(), RaftServer::new(controller.clone()));
+        let client_routes = routes::client_routes(controller.clone());
+        let (to_relays, relays) = handed_listener(controller.replica_address.clone());
+        let ports = [
+            (&workers, PortKind::Own, client, client_routes.clone()),
+            (&workers, PortKind::Own, relayed, client_routes),
+            (&raft, PortKind::Own, divert_relays(replica, to_relays), routes::raft_routes(raft_server.clone())),
+            (&workers, PortKind::Relays, relays, routes::relay_routes(raft_server, to_relayed)),
         ];
+        let mut serving = Vec::new();
+        for (runtime, kind, listener, routes) in ports {
+            serving.push(serve_port(runtime, &controller, kind, listener, routes, &stop));
+        }
         let rest = rest::routes(controller.clone());
         let listeners = rest::listeners(&controller).await;
         let mut of_rest = Vec::new();
@@ -135,7 +141,7 @@ impl Controller {
             of_rest.push(tokio::spawn(rest::sample_queue_loop(controller.clone())));
         }
         for listener in listeners {
-            serving.push(serve_port(&Handle::current(), &controller, PortKind::Web, listener, rest.clone(), &stop));
+            serving.push(serve_port(&workers, &controller, PortKind::Web, listener, rest.clone(), &stop));
         }
         let is_on_disk = matches!(controller.settings.store, StoreKind::Disk(_));
         let snapshots = is_on_disk.then(|| tokio::spawn(snapshots::run(controller.clone())));
@@ -235,9 +241,10 @@ impl Controller {
             member.journal.close();
         }
         self.stop.send_replace(true);
+        let finish_by = tokio::time::Instant::now() + REQUESTS_FINISH;
         for port in self.serving.drain(..) {
             let abort = port.abort_handle();
-            if tokio::time::timeout(REQUESTS_FINISH, port).await.is_err() {
+            if tokio::time::timeout_at(finish_by, port).await.is_err() {
                 abort.abort();
             }
         }

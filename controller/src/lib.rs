@@ -36,6 +36,7 @@ mod propose;
 mod purge;
 mod raft_peers;
 mod raft_server;
+mod relay;
 mod request;
 mod rest;
 mod routes;

@@ -1,15 +1,17 @@
 //! The services on each port. The client port has the API, the sessions of nodes and the HTTP pages. The Raft port has
-//! the services for other controllers.
+//! the services for other controllers. A relay enters at a follower's client port, and ends at the leader's Raft port.
 
 use std::sync::Arc;
 
 use axum::body::Body;
 use axum::routing::post;
 use futures::stream::BoxStream;
-use muster_channel::{CredentialError, MESSAGE_BYTES_MAX, REPLY_BYTES_MAX};
+use muster_channel::{CredentialError, Handover, MESSAGE_BYTES_MAX, RELAY_MESSAGE_BYTES_MAX, REPLY_BYTES_MAX};
 use muster_proto::wire::controller_server::{Controller, ControllerServer};
 use muster_proto::wire::discovery_server::DiscoveryServer;
 use muster_proto::wire::node_sessions_server::{NodeSessions, NodeSessionsServer};
+use muster_proto::wire::relay_end_server::RelayEndServer;
+use muster_proto::wire::relay_server::RelayServer;
 use muster_proto::wire::replica_server::ReplicaServer;
 use muster_proto::wire::{FromNode, Reply, Signed, SnapshotPiece, ToNode};
 use tokio_stream::wrappers::ReceiverStream;
@@ -22,6 +24,7 @@ use crate::http::add_pages;
 use crate::listing::ListingService;
 use crate::nodes;
 use crate::raft_server::RaftServer;
+use crate::relay::{RelayEndService, RelayService};
 use crate::request::peer_of;
 
 /// The gRPC service of clients.
@@ -78,7 +81,9 @@ pub(crate) fn client_routes(controller: Arc<ControllerContext>) -> Routes {
         .max_encoding_message_size(REPLY_BYTES_MAX);
     let discovery = DiscoveryServer::new(DiscoveryService::new(controller.clone()));
     let routes = Routes::new(ListingService { inner, answers }).add_service(sessions).add_service(discovery);
-    add_pages(refuse_old_nodes(routes), controller)
+    let relay =
+        RelayServer::new(RelayService::new(controller.clone())).max_decoding_message_size(RELAY_MESSAGE_BYTES_MAX);
+    add_pages(refuse_old_nodes(routes.add_service(relay)), controller)
 }
 
 /// Nodes of the first release open their session with another method. They log the message of its status.
@@ -88,9 +93,15 @@ fn refuse_old_nodes(routes: Routes) -> Routes {
 }
 
 /// The Raft port.
-pub(crate) fn raft_routes(controller: Arc<ControllerContext>) -> Routes {
-    let server = ReplicaServer::new(RaftServer::new(controller))
+pub(crate) fn raft_routes(raft: RaftServer) -> Routes {
+    let server = ReplicaServer::new(raft)
         .max_decoding_message_size(MESSAGE_BYTES_MAX)
         .max_encoding_message_size(MESSAGE_BYTES_MAX);
     Routes::new(server)
+}
+
+/// The connections of the Raft port that carry relays. The relayed connections go to `client_port`.
+pub(crate) fn relay_routes(raft: RaftServer, client_port: Handover) -> Routes {
+    let server = RelayEndServer::new(RelayEndService { raft, client_port });
+    Routes::new(server.max_decoding_message_size(RELAY_MESSAGE_BYTES_MAX))
 }

@@ -19,10 +19,12 @@ use prost::Message;
 
 use crate::REPLY_BYTES_MAX;
 
-/// For the peer's settings, which a living process sends at once. If a process hangs, its kernel still accepts connections.
-const SETTINGS_MAX: Duration = Duration::from_secs(1);
-/// After this time the peer's settings and pings are acknowledged. The answer usually comes before, and ends the connection.
-const ACKNOWLEDGE_AFTER: Duration = Duration::from_millis(200);
+/// Longest time without a byte. A living process sends its settings and answers a ping at once. If a process hangs, or a link loses
+/// only large packets, connections are still accepted.
+const SILENCE_MAX: Duration = Duration::from_secs(1);
+/// After this time without a byte, the peer gets a ping, and its settings and pings are acknowledged. The answer usually comes before,
+/// and ends the connection.
+const PING_AFTER: Duration = Duration::from_millis(200);
 /// Largest frame, bytes. Every peer accepts it, and we announce no other.
 const FRAME_BYTES_MAX: usize = 16 * 1024;
 /// Largest request, bytes: the initial window.
@@ -76,11 +78,9 @@ pub(super) fn call(mut stream: TcpStream, signed: &Signed, answer_max: Duration)
 
 /// The answer's message. `None` if the peer sent something else.
 fn exchange(stream: &mut TcpStream, signed: &Signed, until: Instant) -> io::Result<Option<Vec<u8>>> {
+    stream.set_write_timeout(Some(SILENCE_MAX))?;
     stream.write_all(&opening(signed))?;
     let mut incoming = Incoming { bytes: Vec::new(), read: 0 };
-    if !incoming.fill(stream, &mut Vec::new(), until.min(Instant::now() + SETTINGS_MAX))? {
-        return Ok(None);
-    }
     let mut unsent = Vec::new();
     let mut message = Vec::new();
     loop {
@@ -186,13 +186,14 @@ impl Incoming {
             return Ok(false);
         }
         let mut some = [0; 4 * FRAME_BYTES_MAX];
+        let until = until.min(Instant::now() + SILENCE_MAX);
+        let mut has_pinged = false;
         loop {
             let left = until.saturating_duration_since(Instant::now());
             if left.is_zero() {
                 return Ok(false);
             }
-            let has_unsent = !unsent.is_empty();
-            stream.set_read_timeout(Some(if has_unsent { left.min(ACKNOWLEDGE_AFTER) } else { left }))?;
+            stream.set_read_timeout(Some(if has_pinged { left } else { left.min(PING_AFTER) }))?;
             match stream.read(&mut some) {
                 Ok(0) => return Ok(false),
                 Ok(count) => {
@@ -200,7 +201,9 @@ impl Incoming {
                     return Ok(true);
                 }
                 Err(error) if error.kind() == ErrorKind::Interrupted => {}
-                Err(error) if error.kind() == ErrorKind::WouldBlock && has_unsent => {
+                Err(error) if error.kind() == ErrorKind::WouldBlock && !has_pinged => {
+                    has_pinged = true;
+                    push_frame(unsent, PING, 0, 0, &[0; 8]);
                     stream.write_all(unsent)?;
                     unsent.clear();
                 }

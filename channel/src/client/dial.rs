@@ -4,21 +4,43 @@ use std::io;
 use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
+use tokio::io::AsyncWriteExt;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
-use crate::network::{BoxStream, connect_within};
+use crate::network::{BoxFuture, BoxStream, connect_within};
 use crate::platform::Platform;
+use crate::server::{RELAY_MARK, RELAY_WINDOW_BYTES, WINDOW_BYTES_MAX};
+
+/// A silent peer of a daemon is detected within twice this time.
+pub(super) const DAEMON_KEEP_ALIVE: Duration = Duration::from_secs(5);
 
 /// A connection to `address` (`host:port`), which is opened at its first use and reopened when it breaks.
 ///
 /// Every attempt ends within `connect_timeout`, after the first look-up of its host. HTTP/2 pings detect a silent peer within
 /// about 10 s. Calls still need time-outs of their own.
 pub fn dial(platform: &Platform, address: &str, connect_timeout: Duration) -> Channel {
-    dial_with_keep_alive(platform, address, connect_timeout, Duration::from_secs(5), None)
+    dial_with_keep_alive(platform, address, connect_timeout, DAEMON_KEEP_ALIVE, None)
 }
 
-/// The same, but a silent peer is detected within twice `keep_alive`. `opened`: the first connection, if there is one already.
+/// As [`dial`], for the connection to the leader's Raft port in which a follower has all its relays.
+pub fn dial_for_relays(platform: &Platform, address: &str, connect_timeout: Duration) -> Channel {
+    let connect = connector(platform, address, connect_timeout);
+    let endpoint = endpoint(DAEMON_KEEP_ALIVE)
+        .initial_stream_window_size(RELAY_WINDOW_BYTES)
+        .initial_connection_window_size(WINDOW_BYTES_MAX)
+        .http2_max_local_error_reset_streams(usize::MAX);
+    lazy_channel(&endpoint, move || {
+        let connecting = connect();
+        Box::pin(async move {
+            let mut stream = connecting.await?;
+            stream.write_u8(RELAY_MARK).await?;
+            Ok(stream)
+        })
+    })
+}
+
+/// As [`dial`], but a silent peer is detected within twice `keep_alive`. `opened`: the first connection, if there is one already.
 pub(super) fn dial_with_keep_alive(
     platform: &Platform,
     address: &str,
@@ -26,23 +48,48 @@ pub(super) fn dial_with_keep_alive(
     keep_alive: Duration,
     mut opened: Option<BoxStream>,
 ) -> Channel {
-    let net = platform.net.clone();
-    let target = address.to_owned();
-    let connector = service_fn(move |_: Uri| {
-        let connecting = match opened.take() {
-            Some(stream) => Box::pin(std::future::ready(Ok(stream))),
-            None => net.connect(&target),
-        };
-        let target = target.clone();
-        async move {
-            let stream = connect_within(connect_timeout, &target, connecting).await?;
-            Ok::<_, io::Error>(TokioIo::new(stream))
-        }
-    });
+    let connect = connector(platform, address, connect_timeout);
+    lazy_channel(&endpoint(keep_alive), move || match opened.take() {
+        Some(stream) => Box::pin(std::future::ready(Ok(stream))),
+        None => connect(),
+    })
+}
+
+/// A channel that uses `stream`, and is not reopened.
+pub(super) fn channel_over(stream: BoxStream, keep_alive: Duration) -> Channel {
+    let mut stream = Some(stream);
+    lazy_channel(&endpoint(keep_alive), move || {
+        let closed = || io::Error::new(io::ErrorKind::NotConnected, "the relayed connection has ended");
+        Box::pin(std::future::ready(stream.take().ok_or_else(closed)))
+    })
+}
+
+type Connecting = BoxFuture<'static, io::Result<BoxStream>>;
+
+fn connector(platform: &Platform, address: &str, limit: Duration) -> impl Fn() -> Connecting + Send + use<> {
+    let (net, address) = (platform.net.clone(), address.to_owned());
+    move || {
+        let (connecting, address) = (net.connect(&address), address.clone());
+        Box::pin(async move { connect_within(limit, &address, connecting).await })
+    }
+}
+
+fn endpoint(keep_alive: Duration) -> Endpoint {
     // The connector ignores this URI. Host names of slurm.conf need not be valid in one.
     Endpoint::from_static("http://muster")
         .http2_keep_alive_interval(keep_alive)
         .keep_alive_timeout(keep_alive)
         .keep_alive_while_idle(false)
-        .connect_with_connector_lazy(connector)
+}
+
+fn lazy_channel(endpoint: &Endpoint, connect: impl FnMut() -> Connecting + Send + 'static) -> Channel {
+    boxed_lazy_channel(endpoint, Box::new(connect))
+}
+
+/// Not generic, so that the client of HTTP/2 is compiled once.
+fn boxed_lazy_channel(endpoint: &Endpoint, mut connect: Box<dyn FnMut() -> Connecting + Send>) -> Channel {
+    endpoint.connect_with_connector_lazy(service_fn(move |_: Uri| {
+        let connecting = connect();
+        async move { connecting.await.map(TokioIo::new) }
+    }))
 }

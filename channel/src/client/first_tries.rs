@@ -13,14 +13,13 @@ use super::blocking_call::{CallResult, call};
 use super::outcome::{CallError, Outcome};
 use super::race::Race;
 use super::retries::{Client, Question};
-use crate::network::SlowLookUp;
 
 /// After this time without an answer the request is repeated. The usual stack needs as long to notice that its peer is gone.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
 impl Client {
     /// Asks each controller at most once, and the leader that one of them names. Returns `None` if there is no plain answer, if the network
-    /// is not plain TCP, if the name service is slow, or if making a credential would block: then [`Client::ask`] goes on.
+    /// is not plain TCP, if the name service is slow, if making a credential would block, or if the leader needs a relay: then [`Client::ask`] goes on.
     ///
     /// # Errors
     /// See [`CallError`]. A refused request was not carried out.
@@ -28,25 +27,30 @@ impl Client {
         if self.transport.credentials.blocks() || !self.transport.platform.net.is_plain_tcp() {
             return Ok(None);
         }
+        if self.transport.warm_route().is_some_and(|route| route.relay.is_some()) {
+            return Ok(None);
+        }
         let mut next = None;
+        let mut unreached: Vec<String> = Vec::new();
         for turn in 0..=self.controllers().len() {
             let times_named = u32::from(next.is_some());
             let preferred = next.take().unwrap_or_else(|| self.transport.nth(turn));
-            let (address, stream) = match self.transport.race(&preferred, times_named).run_blocking() {
-                Ok(Some(connected)) => connected,
-                Ok(None) => continue,
-                Err(SlowLookUp) => break,
-            };
+            let Ok(connected) = self.transport.race(&preferred, times_named).run_blocking() else { break };
+            if connected.as_ref().is_none_or(|(address, _)| *address != preferred) {
+                unreached.push(preferred.clone());
+            }
+            let Some((address, stream)) = connected else { continue };
             match self.try_blocking(address, stream, question)?.or_redirect(|| false)? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => return Err(CallError::Refused(failure)),
                 Outcome::Answer(body, _) => return Ok(Some(body)),
+                Outcome::Redirect(leader) if unreached.contains(&leader) => {
+                    question.leader = Some(leader);
+                    break;
+                }
                 Outcome::Redirect(leader) if !leader.is_empty() && leader != address => next = Some(leader),
                 // The next controller gets the same request, which the cluster carries out only once.
-                Outcome::Redirect(_)
-                | Outcome::Renamed(_)
-                | Outcome::Unable(_)
-                | Outcome::NotSent
-                | Outcome::Silent => {}
+                Outcome::Silent => unreached.push(address.to_owned()),
+                Outcome::Redirect(_) | Outcome::Renamed(_) | Outcome::Unable(_) | Outcome::NotSent => {}
                 Outcome::Busy(_) => break,
             }
         }

@@ -3,6 +3,7 @@
 //! ```text
 //! Client (retries) ─► Transport: one try at one controller ─► outcome
 //!    ├── first_tries: the same for short commands, without a runtime (blocking_call)
+//!    ├── route: a relay through a follower, if the leader cannot be reached
 //!    └── watch, snapshot: streams that continue at another controller
 //! ```
 
@@ -13,16 +14,18 @@ mod node;
 mod outcome;
 mod race;
 mod retries;
+mod route;
 mod session_tokens;
 mod snapshot;
 mod transport;
 mod unary;
 mod watch;
 
-pub use dial::dial;
+pub use dial::{dial, dial_for_relays};
 pub use node::NodeCaller;
 pub use outcome::CallError;
 pub use retries::{Client, Question};
+pub use route::{NoRoute, Route, RouteFinder, STALL};
 pub use snapshot::Saving;
 pub use transport::{ClientOptions, CurrentControllers, VALIDITY_MS};
 pub use watch::Watching;

@@ -1,7 +1,7 @@
 //! Connects to the first controller that answers. A host without power refuses nothing, and must not delay a command.
 //!
 //! The preferred controller has a head start. If it has not answered by then, the others are called too, and the first
-//! connection wins (as in RFC 8305).
+//! connection wins (as in RFC 8305). A controller that was named as the leader is first tried through a relay.
 
 use std::io;
 use std::net::{SocketAddr, TcpStream};
@@ -12,6 +12,7 @@ use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::io::Errno;
 use rustix::net::{AddressFamily, SocketFlags, SocketType};
 
+use super::route::Route;
 use super::transport::CONNECT;
 use crate::network::{BoxStream, Net, SlowLookUp, connect_within, look_up_blocking};
 
@@ -28,6 +29,12 @@ pub(super) struct Race<'a> {
     pub(super) times_named: u32,
 }
 
+/// The first connection.
+pub(super) enum Winner<'a> {
+    Direct(&'a str, BoxStream),
+    Relayed(Route),
+}
+
 impl<'a> Race<'a> {
     fn head_start(&self) -> Duration {
         match self.times_named {
@@ -40,15 +47,26 @@ impl<'a> Race<'a> {
         self.all.iter().map(String::as_str).filter(|other| *other != self.preferred)
     }
 
-    /// `None`: the preferred controller refused at once, or none answered.
-    pub(super) async fn run(&self, net: &dyn Net) -> Option<(&'a str, BoxStream)> {
+    /// `relayed`: the search for a relay to the preferred controller. `None`: that controller refused at once, or none answered.
+    pub(super) async fn run(&self, net: &dyn Net, relayed: impl Future<Output = Option<Route>>) -> Option<Winner<'a>> {
         let connect = |address: &'a str| {
             let connecting = connect_within(CONNECT, address, net.connect(address));
-            async move { Some((address, connecting.await.ok()?)) }
+            async move { Some(Winner::Direct(address, connecting.await.ok()?)) }
         };
         let mut attempts = FuturesUnordered::from_iter([connect(self.preferred)]);
-        if let Ok(first) = tokio::time::timeout(self.head_start(), attempts.next()).await {
-            return first.flatten();
+        let relayed = async { relayed.await.map(Winner::Relayed) };
+        match tokio::time::timeout(self.head_start(), attempts.next()).await {
+            Ok(Some(Some(direct))) => return Some(direct),
+            Ok(_) => return relayed.await,
+            Err(_) => {}
+        }
+        let first = tokio::select! {
+            biased;
+            Some(Some(direct)) = attempts.next() => Some(direct),
+            relayed = relayed => relayed,
+        };
+        if first.is_some() {
+            return first;
         }
         attempts.extend(self.others().map(connect));
         attempts.filter_map(std::future::ready).next().await
@@ -139,8 +157,30 @@ mod tests {
         ];
         for (preferred, times_named, winner, ms) in expected {
             let began = tokio::time::Instant::now();
-            let won = Race { preferred, all: &all, times_named }.run(&Distances).await;
-            assert_eq!((won.map(|(address, _)| address), began.elapsed().as_millis()), (winner, ms));
+            let won = Race { preferred, all: &all, times_named }.run(&Distances, async { None }).await;
+            assert_eq!((won.map(name_of), began.elapsed().as_millis()), (winner, ms));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_relay_wins_only_if_the_leader_refuses_or_stays_silent_for_longer() {
+        let all = ["99999", "refuses", "1", "300"].map(str::to_owned);
+        for (preferred, winner, ms) in [("99999", "relay", 350), ("refuses", "relay", 100), ("300", "300", 300)] {
+            let relayed = async {
+                tokio::time::sleep(Duration::from_millis(100)).await;
+                let channel = crate::dial(&crate::Platform::real(), preferred, CONNECT);
+                Some(Route { address: preferred.to_owned(), channel, relay: Some("1".to_owned()) })
+            };
+            let began = tokio::time::Instant::now();
+            let won = Race { preferred, all: &all, times_named: 1 }.run(&Distances, relayed).await;
+            assert_eq!((won.map(name_of), began.elapsed().as_millis()), (Some(winner), ms));
+        }
+    }
+
+    fn name_of(winner: Winner<'_>) -> &str {
+        match winner {
+            Winner::Direct(address, _) => address,
+            Winner::Relayed(_) => "relay",
         }
     }
 }

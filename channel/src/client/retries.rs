@@ -6,9 +6,9 @@ use std::time::Duration;
 use muster_proto::wire::{Age, Failure, Ping, Signed, reply, request};
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout};
-use tonic::transport::Channel;
 
 use super::outcome::{CREDENTIAL_EXPIRED, CREDENTIAL_INVALID, CallError, Outcome, unable};
+use super::route::Route;
 use super::session_tokens::SessionTokens;
 use super::transport::{ClientOptions, Encoded, PAUSE_FIRST, Transport};
 use super::unary;
@@ -47,9 +47,15 @@ pub struct Question {
     started: Instant,
     /// The first try that may have been carried out, by the monotonic clock and by the wall clock.
     unanswered: Option<(Instant, u64)>,
+    /// A leader that the first tries have learnt of, and could not reach.
+    pub(super) leader: Option<String>,
 }
 
 impl Question {
+    fn new(encoded: Encoded) -> Self {
+        Self { encoded, started: Instant::now(), unanswered: None, leader: None }
+    }
+
     /// Whether it was sent to a controller that did not answer.
     pub fn may_be_done(&self) -> bool {
         self.unanswered.is_some()
@@ -148,7 +154,7 @@ impl Client {
 
     /// A request with an id of its own.
     pub fn question(&self, body: request::Body) -> Question {
-        Question { encoded: self.transport.encode(body, |_| ()), started: Instant::now(), unanswered: None }
+        Question::new(self.transport.encode(body, |_| ()))
     }
 
     /// A request whose id the user has chosen. Another one with the same id and hash is a repeat, whatever its body.
@@ -156,7 +162,7 @@ impl Client {
         let encoded = self.transport.encode(body, |request| {
             (request.request_id, request.content_hash) = (id.to_vec().into(), content_hash.to_vec().into());
         });
-        Question { encoded: Encoded { id, ..encoded }, started: Instant::now(), unanswered: None }
+        Question::new(Encoded { id, ..encoded })
     }
 
     /// The first try of `question`, for a controller in this process. If its outcome is unknown, call [`Client::on_silence`].
@@ -187,7 +193,7 @@ impl Client {
     /// See [`CallError`].
     pub async fn call_stale(&self, body: request::Body) -> Result<(reply::Body, Age), CallError> {
         let encoded = self.transport.encode(body, |request| request.stale = true);
-        let (body, age) = self.answer(Question { encoded, started: Instant::now(), unanswered: None }).await?;
+        let (body, age) = self.answer(Question::new(encoded)).await?;
         // An older controller does not know stale reads, and its answer is current.
         Ok((body, age.unwrap_or_default()))
     }
@@ -196,19 +202,24 @@ impl Client {
         let started = question.started;
         let (transport, give_up) = (&self.transport, self.transport.options.give_up);
         let mut pause = PAUSE_FIRST;
-        let mut next = transport.warm_address();
+        let mut times_named = u32::from(question.leader.is_some());
+        let mut next = question.leader.take().or_else(|| transport.warm_route().map(|route| route.address));
         let mut busy: Option<Failure> = None;
         let mut named: Vec<String> = Vec::new();
         let mut unreachable = None;
-        let mut times_named = 0;
         for turn in 0usize.. {
             let preferred = next.take().unwrap_or_else(|| transport.nth(turn));
             let began = transport.now();
             let (address, outcome) = match transport.connect(&preferred, times_named).await {
-                Some((address, channel)) => {
-                    let outcome = self.try_once(&address, channel, &question).await?;
-                    (address, outcome)
-                }
+                Some(route) => tokio::select! {
+                    biased;
+                    outcome = self.try_once(&route, &question) => (route.address.clone(), outcome?),
+                    Some(other) = Box::pin(transport.bypass(&route)) => {
+                        next = Some(other.address.clone());
+                        transport.keep(other);
+                        (route.address.clone(), Outcome::Silent)
+                    }
+                },
                 None => (preferred.clone(), Outcome::NotSent),
             };
             times_named = match &outcome {
@@ -269,14 +280,14 @@ impl Client {
         self.controllers().len() == 1 || started.elapsed() >= UNABLE_MAX
     }
 
-    /// Asks the controller at `address`, once, about its own state.
+    /// Asks the controller at `address`, once and without a relay, about its own state.
     ///
     /// # Errors
     /// [`CallError::Unreachable`] if it does not answer within one try. [`CallError::Refused`] also if it cannot check credentials.
     pub async fn call_one(&self, address: &str, body: request::Body) -> Result<reply::Body, CallError> {
         let encoded = self.transport.encode(body, |request| request.local = true);
-        let question = Question { encoded, started: Instant::now(), unanswered: None };
-        match self.try_once(address, self.transport.channel(address), &question).await? {
+        let question = Question::new(encoded);
+        match self.try_once(&self.transport.direct(address), &question).await? {
             Outcome::Answer(reply::Body::Failure(failure), _) => Err(CallError::Refused(failure)),
             Outcome::Answer(body, _) => Ok(body),
             Outcome::Unable(hint) => Err(unable(hint)),
@@ -292,27 +303,27 @@ impl Client {
         }
     }
 
-    async fn try_once(&self, address: &str, channel: Channel, question: &Question) -> Result<Outcome, CallError> {
-        let outcome = match self.send(address, channel.clone(), question).await? {
-            Outcome::Renamed(name) if self.transport.names.learn(address, &name) => {
-                self.send(address, channel, question).await?
+    async fn try_once(&self, route: &Route, question: &Question) -> Result<Outcome, CallError> {
+        let outcome = match self.send(route, question).await? {
+            Outcome::Renamed(name) if self.transport.names.learn(&route.address, &name) => {
+                self.send(route, question).await?
             }
             outcome => outcome,
         };
         if matches!(outcome, Outcome::NotSent | Outcome::Silent) {
-            self.transport.drop_connection(address);
+            self.transport.drop_connection(route);
         }
         Ok(outcome)
     }
 
-    async fn send(&self, address: &str, channel: Channel, question: &Question) -> Result<Outcome, CallError> {
-        let transport = &self.transport;
-        let mut signed = match self.tokens.sign(transport, address, &question.encoded).await? {
+    async fn send(&self, route: &Route, question: &Question) -> Result<Outcome, CallError> {
+        let (transport, address) = (&self.transport, route.address.as_str());
+        let mut signed = match self.tokens.sign(transport, route, &question.encoded).await? {
             Some(signed) => signed,
             None => transport.sign(address, &question.encoded).await?,
         };
         signed.age_ms = Some(question.age_ms(transport.now()));
-        let answer = self.within_try(address, Box::pin(unary::call(channel.clone(), signed.clone()))).await;
+        let answer = self.within_try(address, Box::pin(unary::call(route.channel.clone(), signed.clone()))).await;
         if let Ok(Ok(reply)) = &answer
             && let Some(reply::Body::Failure(Failure { session_is_void: true, .. })) = &reply.get_ref().body
         {
@@ -322,7 +333,7 @@ impl Client {
             Err(_) => Ok(Outcome::Silent),
             Ok(Err(status)) => Outcome::of_status(&status),
             Ok(Ok(reply)) => {
-                transport.keep(address, channel);
+                transport.keep(route.clone());
                 Ok(Outcome::of(reply.into_inner(), &transport.names))
             }
         }

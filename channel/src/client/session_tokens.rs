@@ -10,6 +10,7 @@ use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout};
 
 use super::outcome::{CallError, Outcome};
+use super::route::Route;
 use super::transport::{Encoded, Transport};
 use crate::credentials::seal_for;
 use crate::session_tokens::{SESSION_ID_BYTES, SESSION_KEY_BYTES, SessionKey};
@@ -42,18 +43,18 @@ impl SessionTokens {
     pub(super) async fn sign(
         &self,
         transport: &Transport,
-        address: &str,
+        route: &Route,
         request: &Encoded,
     ) -> Result<Option<Signed>, CallError> {
         let Some(reader) = self.reader else { return Ok(None) };
         // Concurrent requests wait here, and then use the same token.
         let mut all = self.by_address.lock().await;
-        let token = match all.get(address).filter(|token| token.until > Instant::now()) {
+        let token = match all.get(&route.address).filter(|token| token.until > Instant::now()) {
             Some(token) => token.clone(),
-            None => match get(transport, address, reader).await? {
+            None => match get(transport, route, reader).await? {
                 Some(token) => {
                     let token = Arc::new(token);
-                    all.insert(address.to_owned(), token.clone());
+                    all.insert(route.address.clone(), token.clone());
                     token
                 }
                 None => return Ok(None),
@@ -81,15 +82,15 @@ impl SessionTokens {
     }
 }
 
-async fn get(transport: &Transport, address: &str, reader: u32) -> Result<Option<IssuedToken>, CallError> {
+async fn get(transport: &Transport, route: &Route, reader: u32) -> Result<Option<IssuedToken>, CallError> {
     let asked = Instant::now();
     let request = transport.encode(request::Body::GetSessionToken(GetSessionToken {}), |_| ());
     let secret: Vec<u8> = [transport.platform.random.id(), transport.platform.random.id()].concat();
     let key = SessionKey::new(&secret).expect("two ids are as long as a key");
-    let mut claim = transport.claim(address, &request);
+    let mut claim = transport.claim(&route.address, &request);
     claim.session_key = secret.into();
     let signed = seal_for(&transport.credentials, request.bytes, claim, reader).await?;
-    let mut grpc = transport.grpc(transport.channel(address));
+    let mut grpc = transport.grpc(route.channel.clone());
     let Ok(Ok(reply)) = timeout(transport.options.one_try, grpc.call(signed)).await else { return Ok(None) };
     let Outcome::Answer(reply::Body::IssuedToken(given), _) = Outcome::of(reply.into_inner(), &transport.names) else {
         return Ok(None);

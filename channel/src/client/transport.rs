@@ -11,7 +11,8 @@ use tonic::transport::Channel;
 
 use super::dial::dial_with_keep_alive;
 use super::outcome::CallError;
-use super::race::Race;
+use super::race::{Race, Winner};
+use super::route::{Route, RouteFinder, STALL};
 use crate::credentials::{Credentials, seal};
 use crate::names::Names;
 use crate::platform::Platform;
@@ -32,6 +33,9 @@ const PAUSE_MAX_LATER: Duration = Duration::from_millis(1000);
 const ELECTION: Duration = Duration::from_secs(5);
 /// Longest pause that a controller can ask for in one answer.
 const HOLD_OFF_MS_MAX: u64 = 10_000;
+
+/// A relayed connection takes no further requests after this time, so that the direct path is tried again.
+const RELAY_REUSE: Duration = Duration::from_secs(30);
 
 /// After so many tries, which take some seconds, the controllers may have moved.
 const TURNS_BEFORE_MOVE: usize = 30;
@@ -70,8 +74,15 @@ pub(super) struct Transport {
     pub(super) options: Arc<ClientOptions>,
     pub(super) names: Names,
     pub(super) current: Option<CurrentControllers>,
-    /// Address and connection of the last answer: usually the leader's.
-    pub(super) warm: Arc<Mutex<Option<(String, Channel)>>>,
+    /// The connection of the last answer: usually the leader's.
+    pub(super) warm: Arc<Mutex<Option<Warm>>>,
+}
+
+/// A connection that is kept for further requests.
+pub(super) struct Warm {
+    route: Route,
+    /// Since when requests go this way.
+    since: Instant,
 }
 
 impl Transport {
@@ -135,12 +146,17 @@ impl Transport {
             .max_decoding_message_size(REPLY_BYTES_MAX)
     }
 
-    /// The connection of the last answer, if it is with this controller, else a new one.
-    pub(super) fn channel(&self, address: &str) -> Channel {
-        match &*self.warm() {
-            Some((at, channel)) if at == address => channel.clone(),
-            _ => dial_with_keep_alive(&self.platform, address, CONNECT, KEEP_ALIVE, None),
+    /// The connection of the last answer, if it is a direct one with this controller, else a new one.
+    pub(super) fn direct(&self, address: &str) -> Route {
+        match self.warm_route() {
+            Some(route) if route.address == address && route.relay.is_none() => route,
+            _ => self.routes().direct(address),
         }
+    }
+
+    fn routes(&self) -> RouteFinder {
+        let (platform, names) = (self.platform.clone(), self.names.clone());
+        RouteFinder { platform, names, controllers: self.options.controllers.clone(), keep_alive: KEEP_ALIVE }
     }
 
     pub(super) fn race<'a>(&'a self, preferred: &'a str, times_named: u32) -> Race<'a> {
@@ -148,28 +164,51 @@ impl Transport {
     }
 
     /// A connection to `preferred`, or to another controller if that one is silent.
-    pub(super) async fn connect(&self, preferred: &str, times_named: u32) -> Option<(String, Channel)> {
-        if let Some(warm) = self.warm().clone().filter(|(at, _)| at == preferred) {
+    pub(super) async fn connect(&self, preferred: &str, times_named: u32) -> Option<Route> {
+        if let Some(warm) = self.warm_route().filter(|route| route.address == preferred) {
             return Some(warm);
         }
-        let (address, stream) = self.race(preferred, times_named).run(&*self.platform.net).await?;
-        Some((address.to_owned(), dial_with_keep_alive(&self.platform, address, CONNECT, KEEP_ALIVE, Some(stream))))
+        let relayed = async {
+            if times_named == 0 {
+                return None;
+            }
+            Box::pin(self.routes().relayed(preferred)).await.ok()
+        };
+        match self.race(preferred, times_named).run(&*self.platform.net, relayed).await? {
+            Winner::Direct(address, stream) => {
+                let channel = dial_with_keep_alive(&self.platform, address, CONNECT, KEEP_ALIVE, Some(stream));
+                Some(Route { address: address.to_owned(), channel, relay: None })
+            }
+            Winner::Relayed(route) => Some(route),
+        }
     }
 
-    /// The connection to `address` has failed, or hangs.
-    pub(super) fn drop_connection(&self, address: &str) {
-        self.warm().take_if(|(at, _)| at == address);
+    /// Another route to the same controller, if `route` stalls from now on.
+    pub(super) async fn bypass(&self, route: &Route) -> Option<Route> {
+        self.routes().bypass(route, STALL).await.ok()
     }
 
-    pub(super) fn keep(&self, address: &str, channel: Channel) {
-        *self.warm() = Some((address.to_owned(), channel));
+    /// This connection has failed, or hangs.
+    pub(super) fn drop_connection(&self, failed: &Route) {
+        self.warm().take_if(|warm| is_same_way(&warm.route, failed));
     }
 
-    pub(super) fn warm_address(&self) -> Option<String> {
-        self.warm().as_ref().map(|(address, _)| address.clone())
+    pub(super) fn keep(&self, route: Route) {
+        let mut warm = self.warm();
+        let since = match &*warm {
+            Some(before) if is_same_way(&before.route, &route) => before.since,
+            _ => Instant::now(),
+        };
+        *warm = Some(Warm { route, since });
     }
 
-    fn warm(&self) -> MutexGuard<'_, Option<(String, Channel)>> {
+    pub(super) fn warm_route(&self) -> Option<Route> {
+        let mut warm = self.warm();
+        warm.take_if(|warm| warm.route.relay.is_some() && warm.since.elapsed() >= RELAY_REUSE);
+        warm.as_ref().map(|warm| warm.route.clone())
+    }
+
+    fn warm(&self) -> MutexGuard<'_, Option<Warm>> {
         self.warm.lock().expect("no holder of this lock panics")
     }
 
@@ -190,4 +229,8 @@ impl Transport {
             *pause = (*pause * 2).min(if started.elapsed() < ELECTION { PAUSE_MAX } else { PAUSE_MAX_LATER });
         }
     }
+}
+
+fn is_same_way(one: &Route, other: &Route) -> bool {
+    one.address == other.address && one.relay == other.relay
 }

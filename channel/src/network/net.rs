@@ -26,6 +26,17 @@ pub type BoxStream = Box<dyn Stream>;
 pub trait Net: Send + Sync + 'static {
     /// Opens a connection. The caller limits the time.
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxStream>>;
+    /// Protects a connection that was opened in another way, as [`Net::connect`] protects its own.
+    fn secure(&self, stream: BoxStream) -> BoxFuture<'static, io::Result<BoxStream>> {
+        Box::pin(std::future::ready(Ok(stream)))
+    }
+    /// Protects the connections of `listener`, as [`Net::listen`] protects its own.
+    ///
+    /// # Errors
+    /// The listener has no address.
+    fn secure_listener(&self, listener: Box<dyn Listener>) -> io::Result<Box<dyn Listener>> {
+        Ok(listener)
+    }
     /// Begins to find the host of `address`, so that a later connection does not depend on the name service.
     fn look_up_ahead(&self, _address: &str) {}
     /// Tries whether the host of `address` is alive. It is if it accepts or refuses a connection in this time.

@@ -26,6 +26,13 @@ const WEB_HEADER_BYTES_MAX: u32 = 64 * 1024;
 /// The connection of a peer that does not answer a ping for so long is closed.
 const PING_EVERY: Duration = Duration::from_secs(10);
 
+/// Relays of one follower: one for each connection that a server can have.
+const RELAYS_MAX: u32 = 200_000;
+/// Data of one relay that may be under way, bytes.
+pub(crate) const RELAY_WINDOW_BYTES: u32 = 256 * 1024;
+/// The largest window of HTTP/2. With it, a relay whose host does not read holds up no other relay of its follower.
+pub(crate) const WINDOW_BYTES_MAX: u32 = i32::MAX as u32;
+
 /// Who connects to a port.
 #[derive(Clone, Copy, Debug)]
 pub enum PortKind {
@@ -33,6 +40,8 @@ pub enum PortKind {
     Own,
     /// Any client of HTTP, also through a proxy.
     Web,
+    /// Followers, each with all its relays in one connection.
+    Relays,
 }
 
 /// Serves `routes` on `listener` until `stop` resolves, and finishes the requests under way.
@@ -58,7 +67,7 @@ pub async fn serve_for(
     stop: impl Future<Output = ()> + Send,
 ) -> Result<(), tonic::transport::Error> {
     let header_bytes_max = match kind {
-        PortKind::Own => HEADER_BYTES_MAX,
+        PortKind::Own | PortKind::Relays => HEADER_BYTES_MAX,
         PortKind::Web => WEB_HEADER_BYTES_MAX,
     };
     let (accepted, incoming) = mpsc::channel(ACCEPTED_WAITING_MAX);
@@ -67,14 +76,23 @@ pub async fn serve_for(
     let files = if listener.takes_files() { files_max() } else { usize::MAX };
     accepting.spawn(accept_loop(listener, ConnectionLimits::new(files), accepted));
     let limit = PartialMessageLimit::of_server();
-    let port_has_grpc = matches!(kind, PortKind::Own);
+    let port_has_grpc = !matches!(kind, PortKind::Web);
     let limited =
         move |inner| LimitedRequests { inner: LimitedMessages { inner, limit: limit.clone() }, port_has_grpc };
-    Server::builder()
+    let server = match kind {
+        PortKind::Own | PortKind::Web => Server::builder().max_concurrent_streams(STREAMS_PER_CONNECTION_MAX),
+        // HTTP/2 closes a connection with many cancelled streams. Here they are of many hosts, and no attack of the follower.
+        PortKind::Relays => Server::builder()
+            .max_concurrent_streams(RELAYS_MAX)
+            .initial_stream_window_size(RELAY_WINDOW_BYTES)
+            .initial_connection_window_size(WINDOW_BYTES_MAX)
+            .http2_max_pending_accept_reset_streams(Some(RELAYS_MAX as usize))
+            .http2_max_local_error_reset_streams(Some(usize::MAX)),
+    };
+    server
         .layer(tower::layer::layer_fn(limited))
         // For monitoring (Prometheus, load balancers) on the same port.
         .accept_http1(true)
-        .max_concurrent_streams(STREAMS_PER_CONNECTION_MAX)
         .http2_max_header_list_size(header_bytes_max)
         .http2_keepalive_interval(Some(PING_EVERY))
         .http2_keepalive_timeout(Some(PING_EVERY))

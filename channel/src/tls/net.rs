@@ -34,12 +34,16 @@ impl TlsNet {
 impl Net for TlsNet {
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxStream>> {
         let connecting = self.inner.connect(address);
+        let net = self.clone();
+        Box::pin(async move { net.secure(connecting.await?).await })
+    }
+
+    fn secure(&self, stream: BoxStream) -> BoxFuture<'static, io::Result<BoxStream>> {
         if !self.tls.dials() {
-            return connecting;
+            return Box::pin(std::future::ready(Ok(stream)));
         }
         let (tls, wanted) = (self.tls.clone(), self.wanted.clone());
         Box::pin(async move {
-            let stream = connecting.await?;
             tls.clone().refresh().await;
             let result = tls.handshake(handshake(tls.material().dial(wanted), stream)).await;
             if result.as_ref().err().and_then(HandshakeFailed::behind).is_some_and(|it| it.is_refused_by_peer) {
@@ -72,10 +76,12 @@ impl Net for TlsNet {
     }
 
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
-        let (listening, tls) = (self.inner.listen(address), self.tls.clone());
-        Box::pin(async move {
-            Ok(Box::new(TlsListener::start(listening.await?, Served::Cluster(tls))?) as Box<dyn Listener>)
-        })
+        let (listening, net) = (self.inner.listen(address), self.clone());
+        Box::pin(async move { net.secure_listener(listening.await?) })
+    }
+
+    fn secure_listener(&self, listener: Box<dyn Listener>) -> io::Result<Box<dyn Listener>> {
+        Ok(Box::new(TlsListener::start(listener, Served::Cluster(self.tls.clone()))?))
     }
 
     fn certificates_end_s(&self) -> Option<u64> {
@@ -161,9 +167,7 @@ fn refused_by_us(why: io::Error) -> io::Error {
         Some(rustls::Error::InvalidCertificate(rustls::CertificateError::Other(other))) => {
             HandshakeFailed::refused(other)
         }
-        _ if why.kind() == io::ErrorKind::UnexpectedEof => {
-            HandshakeFailed::closed("the peer closed the connection (does TLSType differ between slurm.conf files?)")
-        }
+        _ if why.kind() == io::ErrorKind::UnexpectedEof => HandshakeFailed::closed("the peer closed the connection"),
         _ => HandshakeFailed::other(why),
     }
 }

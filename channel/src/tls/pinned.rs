@@ -31,6 +31,11 @@ impl Net for PinnedNet {
         Box::pin(async move { Ok(Box::new(handshake(config, connecting.await?).await?) as BoxStream) })
     }
 
+    fn secure(&self, stream: BoxStream) -> BoxFuture<'static, io::Result<BoxStream>> {
+        let config = self.config.clone();
+        Box::pin(async move { Ok(Box::new(handshake(config, stream).await?) as BoxStream) })
+    }
+
     fn listen(&self, _address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
         Box::pin(async { Err(io::ErrorKind::Unsupported.into()) })
     }

@@ -278,6 +278,10 @@ impl Net for ObservedNet {
         })
     }
 
+    fn secure(&self, stream: BoxStream) -> BoxFuture<'static, std::io::Result<BoxStream>> {
+        self.net.secure(stream)
+    }
+
     fn is_plain_tcp(&self) -> bool {
         self.net.is_plain_tcp()
     }

@@ -9,7 +9,7 @@ use muster_proto::durable::ReplicaRow;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
-use crate::node_sessions::{ConfigHash, Greetings, KeyTests, NodeHeartbeats, NodeSessions, Pace};
+use crate::node_sessions::{ConfigHash, Greetings, HelloOrder, KeyTests, NodeHeartbeats, NodeSessions, Pace};
 use crate::propose::Proposer;
 use crate::raft_peers::{PeerAddress, PeerHealth, PeerTransport};
 use crate::request::{Caller, Visibility};
@@ -32,6 +32,7 @@ pub(crate) struct ReplicaContext {
     pub(crate) keepalives: Keepalives,
     pub(crate) proposer: Proposer,
     pub(crate) greetings: Greetings,
+    pub(crate) hello_order: HelloOrder,
     pace: Pace,
     pub(crate) sessions: NodeSessions,
     pub(crate) heartbeats: NodeHeartbeats,
@@ -57,6 +58,7 @@ impl ReplicaContext {
             keepalives: Keepalives::default(),
             proposer,
             greetings: Greetings::default(),
+            hello_order: HelloOrder::default(),
             pace: Pace::default(),
             sessions: NodeSessions::default(),
             heartbeats: NodeHeartbeats::default(),

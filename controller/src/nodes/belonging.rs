@@ -5,7 +5,7 @@ use muster_channel::{Holder, Peer};
 use muster_proto::wire::Hello;
 use muster_proto::wire::to_node::Body as NodeMessage;
 
-use super::answer::refused;
+use super::answer::{any_controller, refused};
 use crate::context::{ControllerContext, ReplicaContext};
 
 /// Checks the certificate and the cluster's name, and gives the connection a lasting place. `hello` must be authentic.
@@ -68,4 +68,14 @@ pub(super) fn is_name_proven(
         return Err(refused(&format!("another machine has joined as {name} since: run \"muster join\" here"), true));
     }
     Ok(true)
+}
+
+/// A daemon that has sent a later Hello has left this connection, so the answer is of no importance.
+pub(super) fn check_order(member: &ReplicaContext, hello: &Hello) -> Result<(), NodeMessage> {
+    let Some(registration) = &hello.registration else { return Ok(()) };
+    let node = member.local.read(|cluster| cluster.nodes.by_name(&registration.name).map(|node| node.index()));
+    if node.is_some_and(|node| !member.hello_order.admit(node, registration.start_ms, hello.number)) {
+        return Err(any_controller());
+    }
+    Ok(())
 }

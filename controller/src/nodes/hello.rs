@@ -13,7 +13,7 @@ use tokio::time::timeout;
 use tonic::Streaming;
 
 use super::answer::{RegisteredNode, any_controller, redirect, refused, welcome};
-use super::belonging::{check_generation, check_peer, check_state, is_name_proven};
+use super::belonging::{check_generation, check_order, check_peer, check_state, is_name_proven};
 use super::holder::{silent_epoch, silent_ms};
 use super::resume::Resumption;
 use crate::context::{ControllerContext, ReplicaContext};
@@ -94,6 +94,7 @@ pub(super) async fn register(
     drop(signed);
     check_generation(&member, &hello)?;
     check_not_deleted(&member, &hello)?;
+    check_order(&member, &hello)?;
     propose(&member, &hello).await?;
     welcome(controller, &member, &hello, term).ok_or_else(|| refused("the node is not in the configuration", false))
 }

@@ -8,7 +8,7 @@ use muster_proto::wire::{Hello, Registered};
 use prost::Message;
 
 use super::answer::{RegisteredNode, welcome};
-use super::belonging::{check_generation, check_peer, check_state, is_name_proven};
+use super::belonging::{check_generation, check_order, check_peer, check_state, is_name_proven};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::services::add_one;
 
@@ -42,6 +42,7 @@ impl Resumption {
         is_name_proven(controller, member, peer, &registration.name).ok()?;
         check_generation(member, &hello).ok()?;
         check_state(controller, member, &hello, term).await.ok()?;
+        check_order(member, &hello).ok()?;
         add_one(&controller.counters.resumed_sessions);
         welcome(controller, member, &hello, term)
     }

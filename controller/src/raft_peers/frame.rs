@@ -10,6 +10,9 @@ pub(crate) const WALL_CLOCK: u32 = 1_000;
 /// Asks for the peer's health. The body of the answer is a `HealthReport`.
 pub(crate) const HEALTH: u32 = 1_001;
 
+/// Opens a relay. The body is `ip:port` of the host whose connection is relayed.
+pub(crate) const RELAY: u32 = 1_013;
+
 /// A credential names the replica that it is for by id, because a name can move to another store.
 pub(crate) fn audience(replica: u64) -> String {
     format!("replica:{replica}")

@@ -12,6 +12,7 @@ use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt};
 use muster_channel::tls::ExpectedPeer;
 use muster_channel::{Credentials, Platform, dial, seal};
+use muster_proto::durable::ReplicaRow;
 use muster_proto::wire::replica_client::ReplicaClient;
 use muster_proto::wire::{Claim, HealthReport, OpenReplica, Problem, RaftFrame, Signed};
 use muster_raft_store::{Identity, Peer, Unreachable};
@@ -101,6 +102,13 @@ impl PeerTransport {
         let link = self.link(peer.replica, &peer.address);
         let body = self.call(peer.replica, &link, frame::HEALTH, Bytes::new(), OPEN).await.ok()?;
         HealthReport::decode(body).ok()
+    }
+
+    /// The address at which `leader` answers, and the frame that opens a relay for the host at `origin` there.
+    pub(crate) async fn relay_opening(&self, leader: &ReplicaRow, origin: &str) -> Option<(String, RaftFrame)> {
+        let link = self.link(leader.replica, &leader.address);
+        let token = self.token(leader.replica, &link).await.ok()?;
+        Some((link.address.clone(), self.frame(leader.replica, frame::RELAY, token, origin.to_owned().into())))
     }
 
     /// Whether a replica refused this one since the last call of this function.

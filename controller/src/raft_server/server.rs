@@ -63,7 +63,7 @@ impl RaftServer {
     }
 
     /// Checks that `frame` comes from the replica that it names, and is for this one.
-    fn admit(&self, frame: &RaftFrame, peer: &Peer) -> Result<Arc<ReplicaContext>, Failure> {
+    pub(crate) fn admit(&self, frame: &RaftFrame, peer: &Peer) -> Result<Arc<ReplicaContext>, Failure> {
         let member = self.controller.member().ok_or_else(|| refused("this controller belongs to no cluster yet"))?;
         let identity = &member.local.identity;
         if !self.tokens.is_valid(&frame.token, frame.from, peer.name()) {

@@ -19,6 +19,7 @@ mod membership;
 mod new_leader;
 mod overload;
 mod policy;
+mod relays;
 mod replicas;
 mod resume;
 mod session_tokens;

@@ -1,7 +1,7 @@
 //! Controllers with TLS: required certificates, and their renewal at run time.
 
 #[path = "../../../channel/tests/connections/tls/authority.rs"]
-mod authority;
+pub(crate) mod authority;
 
 use std::path::Path;
 use std::sync::Arc;
@@ -109,14 +109,14 @@ async fn until_three_vote(client: &Client) {
 }
 
 /// Three voters with their certificate files and client addresses.
-struct Three {
-    controllers: Vec<Controller>,
+pub(crate) struct Three {
+    pub(crate) controllers: Vec<Controller>,
     disks: Vec<MemoryDisk>,
-    dirs: Vec<TempDir>,
+    pub(crate) dirs: Vec<TempDir>,
 }
 
 impl Three {
-    async fn start(authority: &Authority) -> Self {
+    pub(crate) async fn start(authority: &Authority) -> Self {
         let disks: Vec<MemoryDisk> = (1..=3).map(MemoryDisk::new).collect();
         let dirs: Vec<TempDir> = NAMES.iter().map(|_| directory(authority)).collect();
         for (dir, name) in dirs.iter().zip(NAMES) {
@@ -135,7 +135,7 @@ impl Three {
         Self { controllers, disks, dirs }
     }
 
-    fn addresses(&self) -> Vec<String> {
+    pub(crate) fn addresses(&self) -> Vec<String> {
         self.controllers.iter().map(|it| it.client_address().to_owned()).collect()
     }
 

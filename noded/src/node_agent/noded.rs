@@ -145,6 +145,7 @@ impl Noded {
             address: settings.advertise.clone().unwrap_or_else(|| address.clone()),
             start_ms,
             registered_generation: Default::default(),
+            hellos: Default::default(),
             config_copy: ConfigCopy::open(settings.config_store.clone()),
             steps: steps.clone(),
             is_lease_stored: lease_stored,

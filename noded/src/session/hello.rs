@@ -1,5 +1,6 @@
 //! How this node introduces itself to a controller.
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -38,6 +39,8 @@ pub(crate) struct Introduction {
     pub(crate) resume_key: ResumeKey,
     /// The generation of the cluster in which this process was last registered.
     pub(crate) registered_generation: Mutex<Option<u64>>,
+    /// The Hellos that this process has made.
+    pub(crate) hellos: AtomicU64,
 }
 
 impl Introduction {
@@ -132,6 +135,7 @@ impl Introduction {
             stored_config,
             registered_generation: *self.registered_generation.lock().expect("no holder of this lock panics"),
             feature_level: muster_model::cluster::FEATURE_LEVEL_MAX,
+            number: self.hellos.fetch_add(1, Ordering::Relaxed) + 1,
         }
     }
 

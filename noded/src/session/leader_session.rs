@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use futures::future::OptionFuture;
+use muster_channel::Route;
 use muster_channel::outside::Lane;
 use muster_proto::wire::{
     FencingToken, FromNode, Knock, Knocked, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
@@ -15,6 +16,7 @@ use tracing::{debug, info, warn};
 use super::controller_list::ControllerList;
 use super::hello::Introduction;
 use super::opening::{HELLO_MAX, NextSession, SessionEnd, UP_WAITING_MAX};
+use super::routing::{Routing, end_for};
 
 /// How long a controller may take to answer the Hello, unless it asks for more. This time doubles after each silence.
 const HELLO: Duration = Duration::from_secs(5);
@@ -75,10 +77,20 @@ impl LeaderSession {
         let mut summons = self.summons.clone();
         let mut next_session = NextSession::default();
         let mut list = ControllerList::new(self.introduction.settings.controllers.clone());
+        let routing = Routing::new(self.introduction.settings.clone(), self.introduction.platform.clone());
+        let mut next_route: Option<Route> = None;
         loop {
             let in_force = self.introduction.settings.controllers_in_force();
-            let address = next.take().unwrap_or_else(|| list.nth(&in_force, turn));
-            let end = self.run(&address, hello_max, &mut summons, &mut next_session).await;
+            let is_named_leader = next.is_some();
+            let route = next_route.take().unwrap_or_else(|| {
+                let address = next.take().unwrap_or_else(|| list.nth(&in_force, turn));
+                routing.finder().direct(&address)
+            });
+            let address = route.address.clone();
+            let mut end = self.run(route, &routing, hello_max, &mut summons, &mut next_session).await;
+            if is_named_leader && matches!(end, SessionEnd::Unreachable(_)) {
+                end = self.relay_to(&address, &routing, &mut summons).await.unwrap_or(end);
+            }
             let mut spread_ms = 0;
             hello_max = match end {
                 SessionEnd::Silent => (hello_max * 2).min(HELLO_MAX),
@@ -104,6 +116,16 @@ impl LeaderSession {
                 SessionEnd::Summoned(leader) => {
                     info!("a new leader has called from {leader}");
                     (next, pause) = (Some(leader), PAUSE_FIRST_MS);
+                    continue;
+                }
+                SessionEnd::Rerouted(route) => {
+                    match &route.relay {
+                        Some(relay) => {
+                            warn!("the leader {address} does not answer directly: {relay} relays the session")
+                        }
+                        None => info!("the leader {address} answers directly again"),
+                    }
+                    next_route = Some(route);
                     continue;
                 }
                 SessionEnd::Silent => {
@@ -135,6 +157,21 @@ impl LeaderSession {
         }
     }
 
+    /// Looks for a relay to a leader whose connection has failed. `None`: there is none.
+    async fn relay_to(
+        &self,
+        leader: &str,
+        routing: &Routing,
+        summons: &mut watch::Receiver<Summons>,
+    ) -> Option<SessionEnd> {
+        let finder = routing.finder();
+        tokio::select! {
+            biased;
+            found = finder.relayed(leader) => end_for(found),
+            other = self.summoned(summons, |_, it| it.leader_address != leader) => Some(SessionEnd::Summoned(other)),
+        }
+    }
+
     /// Waits for a call that `is_news`, and returns the leader's address.
     async fn summoned(
         &self,
@@ -154,7 +191,8 @@ impl LeaderSession {
     /// One session from Hello to end.
     async fn run(
         &self,
-        address: &str,
+        route: Route,
+        routing: &Routing,
         hello_max: Duration,
         summons: &mut watch::Receiver<Summons>,
         next: &mut NextSession,
@@ -162,10 +200,11 @@ impl LeaderSession {
         let mut hardware = self.introduction.settings.config_follower.as_ref().map(|follower| follower.hardware());
         let opened = tokio::select! {
             biased;
-            opened = self.introduction.open(address, hello_max, next) => opened,
-            leader = self.summoned(summons, |_, leader| leader.leader_address != address) => {
+            opened = self.introduction.open(&route, routing, hello_max, next) => opened,
+            leader = self.summoned(summons, |_, leader| leader.leader_address != route.address) => {
                 return SessionEnd::Summoned(leader);
             }
+            end = routing.watch_opening(&route) => return end,
         };
         let mut session = match opened {
             Err(end) => return end,
@@ -176,7 +215,7 @@ impl LeaderSession {
         if session.registered.heartbeat_ms == 0 {
             session.registered.heartbeat_ms = HEARTBEAT_DEFAULT_MS;
         }
-        let silence = Duration::from_millis(session.registered.heartbeat_ms.into()) * SILENT_BEATS_MAX;
+        let heartbeat = Duration::from_millis(session.registered.heartbeat_ms.into());
         let (leader, outgoing) = mpsc::channel::<FromNode>(UP_WAITING_MAX);
         let opened = SessionEvent::Opened { registered: session.registered.clone(), leader };
         if self.events.send(opened).await.is_err() {
@@ -187,7 +226,8 @@ impl LeaderSession {
         let is_successor = |token: &FencingToken| token.generation == own.generation && token.term > own.term;
         let end = tokio::select! {
             biased;
-            end = self.exchange(session.up, session.down, outgoing, silence, &session.registered) => end,
+            end = self.exchange(session.up, session.down, outgoing, routing, &session.registered) => end,
+            end = routing.watch_session(&route, heartbeat) => end,
             leader = self.summoned(summons, |token, _| is_successor(token)) => SessionEnd::Summoned(leader),
             // Only a registration tells the cluster of new hardware.
             Some(Ok(())) = OptionFuture::from(hardware.as_mut().map(watch::Receiver::changed)) => SessionEnd::Closed,
@@ -204,9 +244,10 @@ impl LeaderSession {
         up: mpsc::Sender<FromNode>,
         mut down: Streaming<ToNode>,
         mut outgoing: mpsc::Receiver<FromNode>,
-        silence: Duration,
+        routing: &Routing,
         registered: &Registered,
     ) -> SessionEnd {
+        let silence = Duration::from_millis(registered.heartbeat_ms.into()) * SILENT_BEATS_MAX;
         self.to_leader.send_replace(Some(up.downgrade()));
         let mut silent_until = Instant::now() + silence;
         loop {
@@ -216,6 +257,9 @@ impl LeaderSession {
                     silent_until = Instant::now() + silence;
                     self.leader_heard.send_replace(Instant::now());
                     self.contact_ms.send_replace((self.introduction.platform.wall_ms)());
+                    if matches!(message.body, Some(to_node::Body::HeartbeatAck(_))) {
+                        routing.on_heartbeat_answered();
+                    }
                     let Some(message) = self.answer_itself(message, registered, &up).await else { continue };
                     if self.events.send(SessionEvent::Message(Box::new(message))).await.is_err() {
                         return SessionEnd::AgentGone;

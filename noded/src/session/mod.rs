@@ -3,6 +3,8 @@
 //! ```text
 //! node ── Hello ──► any controller ── redirect ──► leader ── Registered ──► orders and reports, until one side closes
 //! ```
+//!
+//! If the node cannot reach the leader, a follower relays the connection.
 
 mod config_changes;
 mod config_copy;
@@ -10,6 +12,7 @@ mod controller_list;
 mod hello;
 mod leader_session;
 mod opening;
+mod routing;
 mod witnesses;
 
 pub use config_changes::change_config;

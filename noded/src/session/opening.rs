@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use muster_channel::{MESSAGE_BYTES_MAX, NODE_MESSAGE_BYTES_MAX, WAIT_MS_HEADER, dial};
+use muster_channel::{MESSAGE_BYTES_MAX, NODE_MESSAGE_BYTES_MAX, Route, WAIT_MS_HEADER};
 use muster_proto::wire::node_sessions_client::NodeSessionsClient;
 use muster_proto::wire::{FromNode, Registered, SessionRedirect, SessionRefused, ToNode, from_node, to_node};
 use tokio::sync::mpsc;
@@ -11,8 +11,8 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
 use super::hello::Introduction;
+use super::routing::Routing;
 
-const CONNECT: Duration = Duration::from_secs(2);
 /// Longest wait for a credential, and for the answer to a Hello.
 pub(super) const HELLO_MAX: Duration = Duration::from_secs(40);
 /// Messages that wait for the leader. Beyond it the session is closed, and the next one repeats everything.
@@ -26,6 +26,9 @@ pub(super) enum SessionEnd {
     Redirected(String),
     /// The leader at this address has called.
     Summoned(String),
+    /// This other route to the same controller works better.
+    Rerouted(Route),
+    /// The connection has failed.
     Unreachable(String),
     /// Connected, but the Hello was not answered.
     Silent,
@@ -54,11 +57,13 @@ impl Introduction {
     /// `patience`: the wait for an answer, unless the controller asks for more.
     pub(super) async fn open(
         &self,
-        address: &str,
+        route: &Route,
+        routing: &Routing,
         patience: Duration,
         next: &mut NextSession,
     ) -> Result<OpenSession, SessionEnd> {
-        let mut client = NodeSessionsClient::new(dial(&self.platform, address, CONNECT))
+        let address = route.address.as_str();
+        let mut client = NodeSessionsClient::new(route.channel.clone())
             .max_encoding_message_size(MESSAGE_BYTES_MAX)
             .max_decoding_message_size(NODE_MESSAGE_BYTES_MAX);
         let (up, frames) = mpsc::channel(UP_WAITING_MAX);
@@ -73,11 +78,13 @@ impl Introduction {
             timeout(patience, client.open(ReceiverStream::new(frames))).await.map_err(|_| SessionEnd::Silent)?;
         let answer = answer.map_err(|status| SessionEnd::Unreachable(status.message().to_owned()))?;
         let asked_ms = answer.metadata().get(WAIT_MS_HEADER).and_then(|value| value.to_str().ok()?.parse().ok());
-        let until = began + Duration::from_millis(asked_ms.unwrap_or(0)).min(HELLO_MAX).max(patience);
+        let asked = Duration::from_millis(asked_ms.unwrap_or(0)).min(HELLO_MAX);
+        routing.on_wait_asked(asked);
+        let until = began + asked.max(patience);
         let mut down = answer.into_inner();
         loop {
             let message = timeout_at(until, down.message()).await.map_err(|_| SessionEnd::Silent)?;
-            let message = message.map_err(|status| failed(&status.message()))?;
+            let message = message.map_err(|status| SessionEnd::Unreachable(status.message().to_owned()))?;
             match (message.ok_or_else(|| failed(&"the session was closed"))?.body, &resumption) {
                 (Some(to_node::Body::Challenge(challenge)), Some(hello)) => {
                     send(&up, from_node::Body::ResumeProof(self.resume_key.prove(&challenge, hello).into())).await?;

@@ -77,6 +77,7 @@ known! {
         ClusterDescription DescribeCluster Enroll Enrolled JoinTokenList ListJoinTokens
         AdvanceAuthority AuthorityKey FetchAuthorityKey ReportTrust ShowTrust TrustStatus
         AskWitness
+        Padding RelayAccepted RelayFrame RelayHolder RelayTarget
         ClientUser KeyCredential SignReply SignRequest
         ErasedUser PurgeHistory PurgePosition Purged
         DaemonProgram UpgradeDaemon

@@ -28,7 +28,7 @@ const LAYERS: &[(&str, &str)] = &[
     (
         "controller/src",
         "config ← node_sessions, raft_peers, request, state ← services ← propose ← auth, listing, settings \
-         ← context ← purge ← views ← leader, logging, nodes, raft_server, snapshots ← filters, http, join, web ← api ← rest, routes ← controller ← copy ← daemon",
+         ← context ← purge ← views ← leader, logging, nodes, raft_server, snapshots ← filters, http, join, relay, web ← api ← rest, routes ← controller ← copy ← daemon",
     ),
     (
         "noded/src",
