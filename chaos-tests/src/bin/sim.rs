@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::process::{Command, ExitCode, Stdio};
 
 use anyhow::{Context, Result, bail};
-use muster_chaos_tests::sim::{Heard, Report, STATES, STORIES, Shape, Story, Training, run};
+use muster_chaos_tests::sim::{Heard, LinkFaults, Report, STATES, STORIES, Shape, Story, Training, run};
 use tracing_subscriber::Layer;
 use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
@@ -21,6 +21,8 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --racks: nodes are in two blocks, and jobs have segments or a block alone.
   --training: at least five nodes, and a job that recovers by itself; only with --fencing, --leases or --witnesses.
   --outages: a rack, a room and a shared service are away under healthy jobs, with every automatic rule.
+  --links: random sets of links lose packets in one direction, and nothing else fails; only with --fencing, --leases or --witnesses.
+  --each-link: the same for each single link of a site with two nodes. Four consecutive seeds share the links.
   --gangs: jobs share cores, and take turns.
   --crowd: no jobs; thousands of --nodes register, and return after the leader's death. With --bad-day they restart then.
   --restore: all controllers lose their disks, and an older snapshot is restored; no other kind.
@@ -79,6 +81,8 @@ fn parse() -> Result<Wanted> {
             "--gangs" => wanted.shape.gangs = true,
             "--training" => wanted.shape = wanted.shape.with_training(Training::Resumes),
             "--outages" => wanted.shape = wanted.shape.with_outages(),
+            "--links" => wanted.shape = wanted.shape.with_links(LinkFaults::Random),
+            "--each-link" => wanted.shape = wanted.shape.with_links(LinkFaults::Each),
             "--crowd" => wanted.shape.crowd = true,
             "--restore" => wanted.shape.restore = true,
             "--leases" => wanted.shape.leases = true,
@@ -106,6 +110,10 @@ fn parse() -> Result<Wanted> {
         |kind: &&str| ["--training", "--outages", "--fencing", "--leases", "--witnesses"].contains(kind);
     if wanted.shape.training.is_some() && !kinds.iter().all(goes_with_training) {
         bail!("--training and --outages go only with --fencing, --leases and --witnesses");
+    }
+    if wanted.shape.links.is_some() && !kinds.iter().all(|kind| ["--fencing", "--leases", "--witnesses"].contains(kind))
+    {
+        bail!("--links and --each-link go only with --fencing, --leases and --witnesses");
     }
     // A seed on the command line replaces the story's own.
     if wanted.numbers.is_empty() {

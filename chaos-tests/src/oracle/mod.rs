@@ -4,6 +4,7 @@
 //! cluster reported during the run.
 
 pub mod accounts;
+pub mod links;
 pub mod outages;
 pub mod racks;
 mod registers;
@@ -170,6 +171,8 @@ pub struct Seen {
     pub training: training::TrainingSeen,
     /// Empty without `--outages`.
     pub outages: outages::OutagesSeen,
+    /// Empty without `--links` and `--each-link`.
+    pub links: links::LinksSeen,
     /// Daemons that ended by themselves although they had no fault.
     pub ended: Vec<String>,
 }

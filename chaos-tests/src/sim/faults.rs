@@ -2,8 +2,10 @@
 
 use super::bad_day;
 use super::chance::{Dice, mixed};
+use super::links::{self, Host};
 use super::site::Shape;
 use super::training::{self, Training};
+use crate::oracle::links::Loss;
 
 /// One fault. It ends after `for_ms`, or when everything is healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,6 +41,8 @@ pub(crate) enum What {
     Bridge(usize, usize),
     /// The same for a short time, as part of a flapping link.
     Flap(usize, usize),
+    /// The link from the first host to the second loses packets.
+    CutLink(Host, Host, Loss),
     /// Clients cannot reach one controller.
     CutLogin(usize),
     /// The leader's messages to clients are lost, but not in the other direction. Clients repeat
@@ -135,6 +139,8 @@ impl What {
             What::OneWay(..) => "one-way partitions",
             What::Bridge(..) => "bridges between controllers",
             What::Flap(..) => "links that flap",
+            What::CutLink(.., Loss::All) => "links cut",
+            What::CutLink(.., Loss::Large) => "links that lose large packets",
             What::CutLogin(_) => "clients cut off",
             What::MuteLeader => "leaders without a voice",
             What::RebootNode(_) => "node reboots",
@@ -196,6 +202,9 @@ const PAUSE_MS: (u64, u64) = (200, 1_800);
 pub(crate) fn plan(seed: u64, shape: &Shape) -> Vec<Fault> {
     if let Some(story) = shape.story {
         return story.faults.to_vec();
+    }
+    if let Some(faults) = shape.links {
+        return links::plan(seed, shape, faults);
     }
     if shape.training == Some(Training::Fleet) {
         return training::outages::plan(seed, shape);

@@ -13,7 +13,7 @@ thread_local! {
 }
 
 /// Part of a message, and the name of its count.
-const WORDS: [(&str, &str); 7] = [
+const WORDS: [(&str, &str); 9] = [
     ("an order of an older authority", super::states::OLDER_AUTHORITY),
     ("an order for epoch", super::states::OTHER_EPOCH),
     ("changed nothing:", super::states::STALE_REPORTS),
@@ -21,6 +21,8 @@ const WORDS: [(&str, &str); 7] = [
     ("attempts are frozen", super::states::FROZEN),
     ("the work of a lost node counts as ended", super::states::PROVEN_BY_TIME),
     ("leadership was handed over", super::states::HAND_OVERS),
+    ("relays the session", super::states::RELAYED_SESSIONS),
+    ("answers directly again", super::states::DIRECT_AGAIN),
 ];
 
 /// The caller of the simulation adds this layer to its subscriber. Without it, nothing is counted.

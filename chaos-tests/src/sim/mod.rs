@@ -21,6 +21,7 @@ mod crowd;
 mod disks;
 mod faults;
 mod heard;
+mod links;
 mod machine;
 mod meters;
 mod moment;
@@ -49,6 +50,7 @@ mod world;
 
 pub use bmc::Manner;
 pub use heard::Heard;
+pub use links::LinkFaults;
 
 pub use run::{Report, run};
 pub use site::Shape;

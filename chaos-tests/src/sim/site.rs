@@ -1,6 +1,7 @@
 //! The simulated site: size, names, configuration and users.
 
 use super::changes::Changes;
+use super::links::LinkFaults;
 use super::stories::Story;
 use super::training::{self, Training};
 use crate::oracle::racks::rack_of;
@@ -92,6 +93,8 @@ pub struct Shape {
     pub restore: bool,
     /// A job that recovers by itself.
     pub training: Option<Training>,
+    /// Cut links, in place of the usual faults.
+    pub links: Option<LinkFaults>,
 }
 
 impl Default for Shape {
@@ -118,6 +121,7 @@ impl Default for Shape {
             crowd: false,
             restore: false,
             training: None,
+            links: None,
         }
     }
 }
@@ -151,6 +155,13 @@ impl Shape {
             fencing: true,
             ..self.with_witnesses()
         }
+    }
+
+    /// The same with cut links in place of the usual faults. Each single link is tried at a site of two nodes.
+    #[must_use]
+    pub fn with_links(self, faults: LinkFaults) -> Self {
+        let nodes = if faults == LinkFaults::Each { 2 } else { self.nodes };
+        Self { links: Some(faults), nodes, safety_ms: faults.period_ms(), ..self }
     }
 
     /// The same with `ProofOfDeath=witness`, and with enough nodes for five witnesses each.

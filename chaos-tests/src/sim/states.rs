@@ -41,6 +41,11 @@ pub(super) const RESTARTS_AFTER_EXITS: &str = "restarts after a bad exit";
 /// A node was drained, because jobs failed only there.
 pub(super) const DRAINED_FOR_FAILURES: &str = "nodes drained for failed jobs";
 
+/// A node took a relay to the leader.
+pub(super) const RELAYED_SESSIONS: &str = "sessions that took a relay";
+/// A node left its relay for the direct path.
+pub(super) const DIRECT_AGAIN: &str = "sessions that returned to the direct path";
+
 /// Stories that did not reach their subject under another seed. Not a state to be reached.
 pub(super) const UNTOLD: &str = "stories not told under a seed of another's";
 
@@ -110,6 +115,11 @@ pub const STATES: &[&str] = &[
     RESTARTS_AFTER_EXITS,
     RESTARTS_AFTER_HANGS,
     RESTARTS_FOR_GPUS,
+    // With cut links.
+    "links cut",
+    "links that lose large packets",
+    DIRECT_AGAIN,
+    RELAYED_SESSIONS,
     // With a restore.
     "jobs cancelled after a restore",
     "restores",

@@ -25,6 +25,7 @@ pub(super) enum Undo {
     Join(Vec<(String, String)>),
     Hear(Vec<(String, String)>),
     Release(Vec<(String, String)>),
+    RepairLink(usize),
     NormalNet,
     NormalLink(String, String),
     NormalDisk(String),
@@ -217,6 +218,7 @@ impl Storm {
                 }
             }
             Undo::Release(pairs) => pairs.iter().for_each(|(one, other)| sim.release(one.as_str(), other.as_str())),
+            Undo::RepairLink(cut) => self.world.links.repair(*cut, now_ms),
             Undo::Nothing => {}
             Undo::NormalNet => sim.set_max_message_latency(Duration::from_millis(LATENCY_MS_MAX)),
             Undo::NormalLink(one, other) => {

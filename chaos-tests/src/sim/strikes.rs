@@ -6,6 +6,7 @@ use std::time::Duration;
 use turmoil::Sim;
 
 use super::faults::{STALLED_MS, What};
+use super::links::Host;
 use super::seats::look_for_leader;
 use super::site::LOGIN;
 use super::storm::{Storm, Undo};
@@ -39,6 +40,10 @@ impl Storm {
             What::OneWay(from, to) => vec![silence(sim, vec![(all[from].clone(), all[to].clone())])],
             What::Bridge(one, other) | What::Flap(one, other) => {
                 vec![self.part(sim, vec![(all[one].clone(), all[other].clone())])]
+            }
+            What::CutLink(from, to, loss) => {
+                let (from, to) = (self.host(from, leader.as_ref()), self.host(to, leader.as_ref()));
+                vec![Undo::RepairLink(self.world.links.cut(from, to, loss, now_ms))]
             }
             What::MuteLeader => leader.into_iter().map(|name| silence(sim, vec![(name, LOGIN.to_owned())])).collect(),
             What::CutLogin(one) => vec![self.part(sim, vec![(LOGIN.to_owned(), all[one].clone())])],
@@ -112,6 +117,18 @@ impl Storm {
 
     fn node(&self, node: usize) -> String {
         self.world.shape.node_names()[node].clone()
+    }
+
+    /// Without a leader, the first controller stands for it.
+    fn host(&self, host: Host, leader: Option<&String>) -> String {
+        let mut controllers = self.world.changes.members();
+        let leader = controllers.remove(controllers.iter().position(|name| Some(name) == leader).unwrap_or(0));
+        match host {
+            Host::Leader => leader,
+            Host::Follower(follower) => controllers[follower].clone(),
+            Host::Node(node) => self.node(node),
+            Host::Login => LOGIN.to_owned(),
+        }
     }
 
     fn return_alone(&mut self, sim: &mut Sim<'_>, now_ms: u64, all: &[String], leader: Option<String>) -> Vec<Undo> {

@@ -86,6 +86,9 @@ impl Watch {
         }
         let replicas = self.world.seats.replicas();
         self.note_leaderless(now_ms, replicas.iter().any(|(_, replica)| replica.leadership().borrow().leads()));
+        if self.world.shape.links.is_some() {
+            self.note_links(now_ms, &replicas);
+        }
         self.logs.retain(|known, _| replicas.iter().any(|(name, _)| name == known));
         for (name, replica) in replicas {
             self.compare_digest(&name, &replica);
@@ -126,6 +129,22 @@ impl Watch {
         if *known != digest {
             self.breaches.insert(format!("P8 same-state: {by} and {name} differ at index {index}"));
         }
+    }
+
+    /// Records who leads, and which nodes it does not hear.
+    fn note_links(&self, now_ms: u64, replicas: &[(String, Replica)]) {
+        let leading = replicas.iter().filter(|(_, replica)| replica.leadership().borrow().leads());
+        let leader = leading.max_by_key(|(_, replica)| replica.leadership().borrow().term);
+        let links = &mut self.world.oracle.seen().links;
+        let name = leader.map(|(name, _)| name.clone());
+        if links.leaders.last().is_none_or(|(_, before)| *before != name) {
+            links.leaders.push((now_ms, name));
+        }
+        let Some((_, replica)) = leader else { return };
+        look(replica, |cluster| {
+            let unheard = cluster.nodes.iter().filter(|node| node.row.not_responding);
+            links.unheard.extend(unheard.map(|node| (now_ms, node.name().to_owned())));
+        });
     }
 
     fn note_leaderless(&mut self, now_ms: u64, led: bool) {

@@ -19,12 +19,13 @@ use super::bmc::{Bmcs, Manner};
 use super::chance::{Dice, mixed};
 use super::changes::Changes;
 use super::clock;
+use super::links::Links;
 use super::machine::Machine;
 use super::munged::Munged;
 use super::net::SimNet;
 use super::programs::{SimPrograms, Switches};
 use super::seats::Seats;
-use super::site::{self, CLIENT_PORT, CLUSTER, NODE_PORT, REPLICA_PORT, SLURM_UID, Shape};
+use super::site::{self, CLIENT_PORT, CLUSTER, LOGIN, NODE_PORT, REPLICA_PORT, SLURM_UID, Shape};
 use super::steps::SimSteps;
 use super::trace::Trace;
 use crate::oracle::Oracle;
@@ -57,6 +58,8 @@ pub(crate) struct World {
     pub(crate) machines: Arc<BTreeMap<String, Machine>>,
     /// The devices that switch nodes off.
     pub(crate) bmcs: Bmcs,
+    /// The links that are cut.
+    pub(crate) links: Links,
     /// Changes by people.
     pub(crate) changes: Changes,
     /// By controller.
@@ -91,7 +94,10 @@ impl World {
         let (seats, bmcs, changes) = (Seats::default(), bmcs(seed, &shape), Changes::new(seed, &shape));
         let (replica_port, switches) = (Arc::new(REPLICA_PORT.into()), Switches::default());
         oracle.seen().site.has_programs = shape.site;
+        oracle.seen().links.controllers = shape.controllers();
+        LOGIN.clone_into(&mut oracle.seen().links.login);
         Self {
+            links: Links::new(&oracle),
             seed,
             shape,
             trace,
@@ -137,7 +143,12 @@ impl World {
         let own = || Arc::new(AtomicI64::new(skew_ms(self.seed, host) + self.shape.clock_ahead_ms()));
         let skew = self.skews.get(host).cloned().unwrap_or_else(own);
         let random = self.random(host, start);
-        let net = Arc::new(SimNet { machines: self.machines.clone() });
+        let is_daemon = self.disks.contains_key(host) || self.machines.contains_key(host);
+        let net = Arc::new(SimNet {
+            host: if is_daemon { host } else { LOGIN }.to_owned(),
+            machines: self.machines.clone(),
+            links: self.shape.links.map(|_| self.links.clone()),
+        });
         Platform { net, wall_ms: clock::wall(skew), random, free_memory_mib: Arc::new(|| None) }
     }
 

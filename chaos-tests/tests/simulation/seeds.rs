@@ -100,6 +100,21 @@ fn a_thousand_nodes_return_without_log_entries_and_none_is_lost_in_a_storm() {
 }
 
 #[test]
+fn no_single_link_costs_a_node_or_a_command() {
+    let said: Vec<String> = (0..4).map(|turn| once(first_seed() + turn, &["--each-link", "--leases"])).collect();
+    let total = |what| said.iter().map(|said| count(said, what)).sum::<usize>();
+    assert_eq!(total("links cut") + total("links that lose large packets"), 60);
+    assert_eq!(["nodes lost", "leases that froze work"].map(total), [0, 0]);
+    assert!(total("sessions that returned to the direct path") > 0);
+}
+
+#[test]
+fn one_path_is_enough_under_random_sets_of_cut_links() {
+    let said = twice(first_seed(), &["--links", "--fencing"]) + &once(first_seed(), &["--links", "--replicas", "5"]);
+    assert!(count(&said, "sessions that took a relay") > 0, "{said}");
+}
+
+#[test]
 fn no_job_runs_twice_after_a_restore() {
     for turn in 0..2 {
         let said = once(first_seed() + turn, &["--restore"]);
@@ -116,6 +131,7 @@ fn a_calm_cluster_answers_every_submit() {
         "and what is written on"
     );
     let unwanted = ["submits without an answer", "submits refused", "nodes lost"].map(|what| count(&said, what));
+    assert_eq!(count(&said, "sessions that took a relay"), 0);
     assert_eq!((unwanted, count(&said, "elections won")), ([0, 0, 0], 1));
 }
 

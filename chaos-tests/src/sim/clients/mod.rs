@@ -12,6 +12,7 @@ mod heavy;
 mod hostile;
 mod lasting;
 mod operator;
+mod passer_by;
 mod reader;
 mod repeater;
 mod restorer;
@@ -112,6 +113,7 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
         tokio::spawn(heavy::run(world.clone())),
     ]);
     users.extend(world.shape.site.then(|| tokio::spawn(site::run(world.clone()))));
+    users.extend(world.shape.links.map(|_| tokio::spawn(passer_by::run(world.clone()))));
     let dynamic = world.shape.node_names().into_iter().skip(world.shape.static_nodes());
     users.extend(dynamic.map(|node| tokio::spawn(scaler::run(world.clone(), node))));
     users.extend((world.shape.site && !world.shape.upgrades()).then(|| tokio::spawn(external::run(world.clone()))));
