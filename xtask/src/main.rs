@@ -64,6 +64,7 @@ usage: cargo xtask COMMAND
   bench nodes [OPTION]... how long jobs take on many nodes, and a change of the leader
     --nodes N            in this process (1000)
     --kills N            of the leader (3)
+    --relayed            the nodes have no link to the leader, and their relays are killed instead
     --goals              fail if a figure misses its goal
   bench failover [OPTION] after kill -9, with a silent host, slow disks, busy processors and a slow network (root)
     --goals              fail if a figure misses its goal
@@ -186,10 +187,11 @@ fn requests(mut parser: lexopt::Parser) -> Result<()> {
 }
 
 fn nodes(mut parser: lexopt::Parser) -> Result<bench::Nodes> {
-    let mut nodes = bench::Nodes { nodes: 1_000, kills: 3, checks_goals: false };
+    let mut nodes = bench::Nodes { nodes: 1_000, kills: 3, are_relayed: false, checks_goals: false };
     while let Some(argument) = parser.next()? {
         match argument {
             Long("goals") => nodes.checks_goals = true,
+            Long("relayed") => nodes.are_relayed = true,
             Long("nodes") => nodes.nodes = parser.value()?.parse()?,
             Long("kills") => nodes.kills = parser.value()?.parse()?,
             argument => return Err(argument.unexpected()).context(USAGE),

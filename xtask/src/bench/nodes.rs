@@ -1,9 +1,11 @@
 //! `cargo xtask bench nodes`: measures how long jobs take on many nodes, how long the nodes need to find the next leader
-//! after `kill -9` of the old one, and whether any of them is marked down.
+//! after `kill -9` of the old one, and whether any of them is marked down. With `--relayed` no node reaches the leader, and
+//! the followers that relay are killed instead.
 //!
 //! The controllers are real. The nodes are many production node daemons in this process. Their steps end at once. Session, agent
 //! and credentials are those of `muster-noded`. Journals are in memory. Up to 2,000 nodes also accept srun.
 
+mod cut_link;
 mod idle;
 mod wide_step;
 
@@ -23,6 +25,7 @@ use super::caller::config;
 use super::failover::{leader, start, wait_whole};
 use super::http;
 use super::site::Site;
+use cut_link::CutLink;
 use idle::{QuickSteps, Unreachable};
 
 /// The size of the benchmark.
@@ -31,6 +34,8 @@ pub(crate) struct Nodes {
     pub(crate) nodes: usize,
     /// How often the leader is killed.
     pub(crate) kills: usize,
+    /// The nodes have no link to the leader.
+    pub(crate) are_relayed: bool,
     /// A figure that misses its goal is an error.
     pub(crate) checks_goals: bool,
 }
@@ -53,6 +58,7 @@ pub(crate) fn run(nodes: &Nodes) -> Result<()> {
     println!("machine: {}", super::disk::machine());
     println!("credentials: munge, one munged for controllers and nodes; no TLS");
     let config = config(&site)?;
+    let cut = if nodes.are_relayed { Some(address_of(&config, &leader(&site)?)?) } else { None };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
     let begun = Instant::now();
@@ -60,7 +66,7 @@ pub(crate) fn run(nodes: &Nodes) -> Result<()> {
         let (site, config) = (&site, &config);
         scope.spawn(move || {
             runtime.block_on(async {
-                let held = crowd(site, config, nodes.nodes).await;
+                let held = crowd(site, config, nodes.nodes, cut).await;
                 if let Err(why) = &held {
                     eprintln!("the nodes did not start: {why:#}");
                 }
@@ -84,18 +90,20 @@ fn measure(site: &Site, config: &Config, nodes: &Nodes, begun: Instant) -> Resul
         wide_step::measure(site, nodes.nodes)?;
     }
     let (mut figures, mut any_down) = (Vec::new(), false);
-    for _ in 0..nodes.kills {
+    for kill in 0..nodes.kills {
         // The leader must have heard all nodes before it is killed.
         std::thread::sleep(Duration::from_secs(5));
-        let name = leader(site)?;
+        let name = if nodes.are_relayed { follower(site, config, kill)? } else { leader(site)? };
         let pid = site.pid(&name)?;
         ensure!(Command::new("kill").args(["-9", &pid]).status()?.success(), "kill {pid}");
         let killed = Instant::now();
+        // The leader needs a moment to notice that the sessions of a relay have ended.
+        std::thread::sleep(LOOK_AGAIN);
         let quarters = until_all(config, all, Some(killed))?;
         let took = killed.elapsed().as_secs_f64();
         println!(
             "{:<48} {took:>10.1}   a quarter, half, three quarters: {quarters}",
-            "re-homed after kill -9 of the leader, s"
+            format!("re-homed after kill -9 of {}, s", if nodes.are_relayed { "a relay" } else { "the leader" })
         );
         figures.push(took);
         start(site, &name)?;
@@ -112,6 +120,18 @@ fn measure(site: &Site, config: &Config, nodes: &Nodes, begun: Instant) -> Resul
     let is_met = registered <= GOAL && most <= GOAL.as_secs_f64() && !any_down;
     ensure!(is_met || !nodes.checks_goals, "the goal is registration and return within {GOAL:?}, and no node down");
     Ok(())
+}
+
+fn address_of(config: &Config, controller: &str) -> Result<String> {
+    let mut all = config.slurmctld_hosts.iter().zip(http::doors(config));
+    all.find(|(host, _)| host.name == controller).map(|(_, address)| address).context("the leader is not in slurm.conf")
+}
+
+/// The followers take turns.
+fn follower(site: &Site, config: &Config, turn: usize) -> Result<String> {
+    let leader = leader(site)?;
+    let followers = config.slurmctld_hosts.iter().filter(|host| host.name != leader);
+    followers.cycle().nth(turn).map(|host| host.name.clone()).context("there is no follower")
 }
 
 /// One job on all simulated nodes, and then as many small jobs as there are nodes. Their steps end at once.
@@ -164,11 +184,15 @@ fn sessions(config: &Config) -> usize {
     http::doors(config).iter().find_map(of).unwrap_or(0)
 }
 
-async fn crowd(site: &Site, config: &Config, nodes: usize) -> Result<Vec<Noded>> {
+/// `cut`: the address of a controller that the nodes do not reach.
+async fn crowd(site: &Site, config: &Config, nodes: usize, cut: Option<String>) -> Result<Vec<Noded>> {
     let credentials: Arc<dyn Credentials> = Arc::new(Munge::load(Some(&site.directory.join("run/munge.sock")))?);
     let mut platform = Platform::real();
     if nodes > wide_step::NODES_MAX {
         platform.net = Arc::new(Unreachable::default());
+    }
+    if let Some(address) = cut {
+        platform.net = Arc::new(CutLink { net: platform.net, address });
     }
     let mut held = Vec::new();
     for number in 1..=nodes {
