@@ -26,6 +26,10 @@ mend_network() { ip link set "to-$1" master bridge0; }
 freeze() { machine "$1" signal STOP; }
 crash() { cut_network "$1" && machine "$1" signal KILL; }
 
+# cut_link NODE CONTROLLER: the node's packets to this controller go to a hardware address that no host has.
+cut_link() { ip -n "$1" neighbour replace "10.77.0.${2#c}" lladdr 02:00:00:00:00:ff dev eth0 nud permanent; }
+mend_link() { ip -n "$1" neighbour delete "10.77.0.${2#c}" dev eth0; }
+
 # set_bmc NODE honest|slow|deaf|liar
 set_bmc() { echo "$2" >"$DIR/machines/$1/bmc"; }
 
