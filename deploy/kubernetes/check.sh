@@ -195,7 +195,7 @@ in_pod() {
   kubectl exec "$1" -- "${@:2}"
 }
 
-# The commands of docs/operating/kubernetes.md.
+# The commands of docs/operating/dynamic-nodes.md.
 found_cluster() {
   local tokens name
   in_pod ctl-0 muster init --prepare

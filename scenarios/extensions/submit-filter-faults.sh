@@ -1,6 +1,6 @@
 #!/bin/bash
 # A job_submit.lua that hangs, exits or crashes fails one submit. It is part of the configuration, and can be tried first.
-# docs/operating/submit-filters.md
+# docs/operating/extensions.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/extensions.sh"
 start_site plain JobSubmitPlugins=lua SlurmctldParameters=muster_lua_seconds=600

@@ -1,7 +1,6 @@
 #!/bin/bash
 # The examples of the guides on failures, upgrades, monitoring and the configuration print what the guides show.
-# docs/operating/: failed-nodes.md, controllers.md, backup.md, security.md, upgrade.md, monitor.md, configure.md,
-# and the status in install.md
+# docs/operating/: failed-nodes.md, controllers.md, backup.md, security.md, upgrade.md, monitor.md, configure.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/guides.sh"
 . "$(dirname "$0")/../lib/fencing.sh"
@@ -23,7 +22,6 @@ stop_controllers() {
   for name; do until_true 60 "the end of $name" is_gone "$name" || exit 1; done
 }
 
-VARYING=$STATUS transcript install 'See that it works'
 VARYING=$STATUS transcript controllers 'See the state of the controllers'
 VARYING='s/ +(leader|follower) +/ VOTER /' transcript upgrade 'Check that it is safe'
 VARYING='s/time=[0-9.]+s/SECONDS/' transcript monitor 'Nagios and Zabbix'

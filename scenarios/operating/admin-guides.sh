@@ -34,10 +34,10 @@ transcript energy 'See why a job waits'
 cancel_all
 must muster power delete site
 
-block submit-filters 'function slurm_job_submit' >"$DIR/etc/job_submit.lua"
-transcript submit-filters 'Write and try a filter'
-add_settings submit-filters JobSubmitPlugins
-transcript submit-filters 'Activate the filter'
+block extensions 'function slurm_job_submit' >"$DIR/etc/job_submit.lua"
+transcript extensions 'Write and try a filter'
+add_settings extensions JobSubmitPlugins
+transcript extensions 'Activate the filter'
 
 transcript accounts Limits
 cancel_all
@@ -52,23 +52,23 @@ for id in {1..20}; do
 done
 transcript scheduling 'Simulate a change'
 
-block spank 'const char plugin_name' >hello.c
-must bash -ec "$(block spank 'cc -shared')"
-block spank required >"$DIR/etc/plugstack.conf"
+block extensions 'const char plugin_name' >hello.c
+must bash -ec "$(block extensions 'cc -shared')"
+block extensions required >"$DIR/etc/plugstack.conf"
 must scontrol reconfigure
-transcript spank 'Load a plugin'
+transcript extensions 'Load a plugin'
 rm "$DIR/etc/hello.so"
-transcript spank 'When a plugin fails'
+transcript extensions 'When a plugin fails'
 : >"$DIR/etc/plugstack.conf"
 
-block submit-filters 'function slurm_cli_setup' >"$DIR/etc/cli_filter.lua"
+block extensions 'function slurm_cli_setup' >"$DIR/etc/cli_filter.lua"
 echo CliFilterPlugins=lua >>"$SLURM_CONF"
 must scontrol reconfigure
-transcript submit-filters 'CLI filters'
+transcript extensions 'CLI filters'
 
 install -d -o alice /srv/shared
-add_settings completion-feeds JobCompType=jobcomp/filetxt
-transcript completion-feeds 'Completion feeds'
+add_settings extensions JobCompType=jobcomp/filetxt
+transcript extensions 'Completion feeds'
 
 add_settings pods MaxNodeCount
 transcript pods 'Nodes that run only pods'

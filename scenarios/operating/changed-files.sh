@@ -1,6 +1,6 @@
 #!/bin/bash
 # A controller puts files in force that have changed on its host. An old or faulty file changes nothing.
-# docs/operating/configure.md: Restart with changed files; docs/operating/submit-filters.md: Change the filter
+# docs/operating/configure.md: Restart with changed files; docs/operating/extensions.md: Change the filter
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/outages.sh"
 

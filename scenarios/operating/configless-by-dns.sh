@@ -1,6 +1,6 @@
 #!/bin/bash
 # Nodes and commands without any configuration find the controllers in the SRV records of DNS.
-# Slurm's guide to the configless mode; docs/operating/diskless.md
+# Slurm's guide to the configless mode; docs/operating/dynamic-nodes.md
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/hosts.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Without TLS, nodes fetch their configuration with --conf-server. A diskless one needs the site's option, and does not
 # look idle while it is refused. They get plugstack.conf too.
-# slurmd(8): --conf-server; docs/operating/diskless.md
+# slurmd(8): --conf-server; docs/operating/dynamic-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/hosts.sh"
 need cc

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A node that keeps nothing returns after each boot, and its job runs again. Its older key is void.
-# docs/operating/diskless.md
+# docs/operating/dynamic-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/hosts.sh"
 install_hosts

@@ -34,9 +34,9 @@ expect_match '.* 1 new, 17 known.*wait or run in Slurm: 5017.*kept \(--delete de
 must muster import slurm --from later --delete
 expect_answers later
 
-# The reports of docs/operating/usage.md need a cluster with a past.
+# The reports of docs/operating/accounts.md need a cluster with a past.
 read_guides operating root
-transcript usage 'Usage by account and user'
+transcript accounts 'Usage reports and billing'
 
 # Usage of the cluster's own jobs stays, and they get no id of the old site.
 usage=$(share music carol rawusage)

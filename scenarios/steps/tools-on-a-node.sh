@@ -1,7 +1,7 @@
 #!/bin/bash
 # Health checks and exporters find Slurm's process names and cgroups. With PrologFlags=Contain, the group of a job lasts
 # as long as the job. A step sees only the IMEX channel of its job.
-# docs/operating/admin-tools.md
+# docs/operating/site-programs.md
 # shellcheck disable=SC2016 # the job expands them
 . "$(dirname "$0")/../lib/scenario.sh"
 need_controllers memory

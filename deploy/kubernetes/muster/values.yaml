@@ -63,7 +63,7 @@ tolerations: []
 #       replicas: 4    # leave it out if `kubectl scale` or an autoscaler sets the number
 #       conf: CPUs=8 RealMemory=30000 Features=cpu
 #       resources: {limits: {cpu: 8, memory: 32Gi}}
-# At a pod's memory limit the kernel may kill all its jobs: see "Compute nodes in Kubernetes" in docs/operating/kubernetes.md.
+# At a pod's memory limit the kernel may kill all its jobs: see "Compute nodes in Kubernetes" in docs/operating/dynamic-nodes.md.
 nodeSets: {}
 # A Secret with the line of `muster token create node --ttl UNLIMITED` under the name token. The pods wait for it.
 nodeTokenSecret: ""
