@@ -7,7 +7,8 @@
 //! ```
 //!
 //! The cluster counts a frozen attempt as dead after the lease. So nothing but that confirmation thaws it. While the
-//! node is frozen, every attempt in the phase `Prepared` is, because no new work begins.
+//! node is frozen, every attempt in the phase `Prepared` is, because no new work begins. A confirmed attempt that does
+//! not thaw is killed too.
 //!
 //! A step that began without the current lease runs on, or freezes later. Its node reports no lease while it lives, so
 //! the cluster does not count it as dead. Its attempt waits for the confirmation like the others.
@@ -15,7 +16,7 @@
 use muster_proto::wire;
 
 use super::machine::step_key;
-use super::{Action, Agent, AttemptKey, AttemptRow, Phase};
+use super::{Action, Agent, AttemptKey, AttemptRow, Phase, StepKey};
 
 impl Agent {
     /// Whether the attempt waits for a leader's confirmation. Its steps that obey the lease cannot execute meanwhile.
@@ -72,6 +73,16 @@ impl Agent {
     pub(super) fn kill_frozen(&mut self, key: AttemptKey, now: u64, out: &mut Vec<Action>) {
         out.push(Action::LeaseOver { attempts: 1 });
         self.end_at_once(key, now, out);
+    }
+
+    /// Ends the attempt as a failure of this node, unless the step has another reason to be frozen by now.
+    pub(super) fn on_thaw_failed(&mut self, step: StepKey, now: u64, out: &mut Vec<Action>) {
+        let Some(row) = self.attempts.get(&step.attempt) else { return };
+        let is_live = row.steps.iter().any(|it| it.step == step.step && it.exit.is_none());
+        let should_run = row.phase() == Phase::Prepared && !row.is_suspended() && !self.is_frozen(row);
+        if is_live && should_run {
+            self.end_at_once(step.attempt, now, out);
+        }
     }
 
     fn extend_limits(&mut self, key: AttemptKey, time_limit_s: u32, frozen_ms: u64, out: &mut Vec<Action>) {

@@ -47,6 +47,11 @@ pub enum Input {
         /// How.
         exit: StepExit,
     },
+    /// The step has stayed frozen after an [`Action::Thaw`](super::Action::Thaw).
+    ThawFailed {
+        /// Which step.
+        step: StepKey,
+    },
     /// No process of the attempt is left.
     ContainmentEmpty {
         /// Which attempt.

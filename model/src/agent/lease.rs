@@ -26,7 +26,8 @@ use super::{Action, Agent, AttemptKey, AttemptRow, EndingRow, Phase};
 const BEATS_MAX: usize = 64;
 /// Pause between two sessions that are opened because of the lease, ms.
 const ASK_AGAIN_MS: u64 = 1_000;
-/// A new session has this part of the lease to renew it, and at least `ASK_AGAIN_MS`.
+/// A new session has this part of the lease to renew it, and at least `ASK_AGAIN_MS`. The leader may be merely slow, and
+/// a thaw needs a commit. So the time doubles with each session that was too slow, up to a whole lease.
 const FIRST_RENEWAL_PART: u64 = 10;
 /// No lease: work never ends because of it.
 pub const NO_END: u64 = u64::MAX;
@@ -48,6 +49,10 @@ pub(super) struct Lease {
     asked_ms: Option<u64>,
     /// When the last session began.
     registered_ms: u64,
+    /// The last session has neither renewed the lease nor run out of time for that.
+    awaits_first_renewal: bool,
+    /// Sessions that have run out of time since a leader last renewed the lease.
+    slow_sessions: u32,
 }
 
 impl Lease {
@@ -140,6 +145,8 @@ impl Agent {
         }
         let Some((_, left_ms)) = self.lease.beats.iter().find(|(seq, _)| *seq == ack.seq) else { return };
         let until_ms = left_ms.saturating_add(self.kept_ms());
+        self.lease.awaits_first_renewal = false;
+        self.lease.slow_sessions = 0;
         self.lease.beats.retain(|(seq, _)| *seq > ack.seq);
         if until_ms > self.lease.until_ms.max(now) {
             self.end_freeze(&ack.confirmed, now, out);
@@ -160,6 +167,7 @@ impl Agent {
     /// A leader registered this node, and said which lease is on record and which one the configuration asks for.
     pub(super) fn lease_registered(&mut self, recorded_ms: u64, wanted_ms: u64, now: u64, out: &mut Vec<Action>) {
         (self.lease.recorded_ms, self.lease.registered_ms) = (Some(recorded_ms), now);
+        self.lease.awaits_first_renewal = true;
         self.want_lease(wanted_ms, out);
         let obeyed = self.lease_to_say_ms() == wanted_ms;
         if recorded_ms == wanted_ms && obeyed && self.kept_ms() != wanted_ms && self.frozen_since_ms.is_none() {
@@ -256,13 +264,23 @@ impl Agent {
         let Some(recorded_ms) = self.lease.recorded_ms else { return };
         let (kept_ms, until_ms) = (self.kept_ms(), self.lease.until_ms);
         let is_half_over = kept_ms != 0 && until_ms != 0 && now + kept_ms / 2 >= until_ms;
-        let is_session_new = now < self.lease.registered_ms + ASK_AGAIN_MS.max(kept_ms / FIRST_RENEWAL_PART);
+        let is_session_new = now < self.lease.registered_ms + self.first_renewal_within_ms();
         let is_overdue = is_half_over && !is_session_new;
         let waited = self.lease.asked_ms.is_none_or(|at| now >= at + ASK_AGAIN_MS);
         if waited && (recorded_ms != self.lease_to_say_ms() || is_overdue || self.needs_session(now)) {
             self.lease.asked_ms = Some(now);
             self.witnessing.on_new_session(now);
+            if is_overdue && self.lease.awaits_first_renewal {
+                self.lease.awaits_first_renewal = false;
+                self.lease.slow_sessions = self.lease.slow_sessions.saturating_add(1);
+            }
             out.push(Action::RegisterAgain);
         }
+    }
+
+    fn first_renewal_within_ms(&self) -> u64 {
+        let first_ms = ASK_AGAIN_MS.max(self.kept_ms() / FIRST_RENEWAL_PART);
+        let doubled_ms = first_ms.saturating_mul(2_u64.saturating_pow(self.lease.slow_sessions));
+        doubled_ms.min(self.kept_ms()).max(first_ms)
     }
 }

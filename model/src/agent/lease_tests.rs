@@ -362,3 +362,44 @@ fn a_restarted_daemon_asks_about_frozen_work_also_without_the_file_of_the_lease(
         assert_eq!(fate(&renewed(&mut agent, 1, 41_000, 41_100)), ["killed"]);
     }
 }
+
+/// An agent whose frozen job was confirmed at 30,100.
+fn confirmed() -> Agent {
+    let mut agent = frozen();
+    agent.on(Input::Beat { seq: 3 }, 30_000);
+    assert_eq!(fate(&agent.on(confirmation(3, 1), 30_100)), ["thawed"]);
+    agent
+}
+
+#[test]
+fn confirmed_work_that_does_not_thaw_ends_as_a_failure_of_the_node() {
+    let told = confirmed().on(Input::ThawFailed { step: STEP }, 36_000);
+    let end = Action::EndStep { step: STEP, cause: EndCause::NodeFail, kill_wait_s: 0, whole: true, at_once: true };
+    assert!(told.contains(&end), "{told:?}");
+}
+
+#[test]
+fn work_that_is_frozen_for_another_reason_has_not_failed_to_thaw() {
+    let mut suspended = confirmed();
+    suspended.set_suspended(KEY, true, 31_000, &mut Vec::new());
+    assert_eq!(fate(&suspended.on(Input::ThawFailed { step: STEP }, 36_000)), [""; 0]);
+    assert_eq!(fate(&confirmed().on(Input::ThawFailed { step: STEP }, 50_000)), [""; 0], "the next lease has ended");
+}
+
+/// Opens a session at `now` that no leader answers. Returns how long the node keeps it, in whole seconds.
+fn length_of_silent_session(agent: &mut Agent, now: u64) -> u64 {
+    agent.on(registered(LEASE_MS, LEASE_MS), now);
+    (1..100).find(|seconds| agent.on(Input::Tick, now + seconds * 1_000).contains(&Action::RegisterAgain)).unwrap()
+}
+
+#[test]
+fn each_session_that_was_too_slow_doubles_the_time_of_the_next_one_until_a_renewal() {
+    let mut agent = frozen();
+    let lengths = [1, 2, 3, 4, 5, 6].map(|turn| length_of_silent_session(&mut agent, turn * 30_000));
+    assert_eq!(lengths, [2, 4, 8, 16, 20, 20]);
+
+    agent.on(registered(LEASE_MS, LEASE_MS), 210_000);
+    assert_eq!(agent.on(Input::Beat { seq: 3 }, 210_000), []);
+    assert_eq!(fate(&agent.on(confirmation(3, 1), 217_000)), ["thawed"]);
+    assert_eq!(length_of_silent_session(&mut agent, 222_000), 2);
+}

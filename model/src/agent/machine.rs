@@ -88,6 +88,7 @@ impl Agent {
             Input::PrologEnded { attempt, failure } => self.on_prolog_ended(attempt, failure, now_ms, &mut out),
             Input::StepStarted { step } => self.on_step_started(step, &mut out),
             Input::StepExited { step, exit } => self.on_step_exited(step, exit, now_ms, &mut out),
+            Input::ThawFailed { step } => self.on_thaw_failed(step, now_ms, &mut out),
             Input::ContainmentEmpty { attempt } => self.on_empty(attempt, &mut out),
             Input::KillFailed { attempt, drain_reason } => self.on_kill_failed(attempt, drain_reason, &mut out),
             Input::EpilogEnded { attempt, failure } => self.on_epilog_ended(attempt, failure, &mut out),

@@ -3,7 +3,7 @@
 //! These formats are durable, and two versions exchange them while the node daemon is upgraded under running steps: only add
 //! fields. `golden.tsv` holds the bytes.
 
-use muster_proto::durable::{Exec, GresFound, JobSpec, Measure, StepExit, StepSpec, TaskOptions};
+use muster_proto::durable::{EndCause, Exec, GresFound, JobSpec, Measure, StepExit, StepSpec, TaskOptions};
 use muster_proto::wire::{AttachStep, FromTasks, LaunchStep, PidInfo, PrepareAttempt, ToTasks};
 
 use super::confinement::{Cgroups, Confinement};
@@ -231,6 +231,13 @@ pub struct End {
     /// KILL without TERM before.
     #[prost(bool, tag = "4")]
     pub at_once: bool,
+}
+
+impl End {
+    /// Whether the node gives the run up by itself, as at the end of its lease. The step's status then says nothing about the job.
+    pub(crate) fn is_failure_of_node(&self) -> bool {
+        self.at_once && self.cause == EndCause::NodeFail as i32
+    }
 }
 
 /// From supervisor to node daemon.

@@ -22,8 +22,7 @@ impl StepState {
     pub(crate) fn end(self: &Rc<Self>, end: End) {
         // A frozen step could act on SIGTERM only after a thaw.
         let end = End { at_once: end.at_once || self.is_frozen.get(), ..end };
-        // Only the end of the node's lease is ordered like this.
-        if end.at_once && end.cause == EndCause::NodeFail as i32 {
+        if end.is_failure_of_node() {
             self.on_lease_ended();
         }
         if self.is_ending.replace(true) {

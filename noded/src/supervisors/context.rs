@@ -14,6 +14,7 @@ use super::job_names::JobNames;
 use super::leases::Leases;
 use super::steps::News;
 use super::stored_lease::StoredLease;
+use super::thaw_checks::ThawChecks;
 use super::watchdog::{WatchdogProblem, WatchdogSettings};
 use crate::broadcast::Writers;
 use crate::containment::ConfinementRules;
@@ -75,6 +76,7 @@ pub(super) struct Context {
     pub(super) idle_guards: IdleGuards,
     pub(super) leases: Leases,
     pub(super) stored_lease: StoredLease,
+    pub(super) thaw_checks: ThawChecks,
     pub(super) watchdog: WatchdogProblem,
     pub(super) gpus: GpuWatch,
     /// The sweep holds it alone: it would take a namespace that is being made for a stale one.
@@ -97,6 +99,7 @@ impl Context {
             idle_guards: IdleGuards::default(),
             leases: Leases::default(),
             stored_lease: StoredLease::default(),
+            thaw_checks: ThawChecks::default(),
             watchdog: WatchdogProblem::default(),
             gpus: GpuWatch::default(),
             namespace_sweep: Default::default(),

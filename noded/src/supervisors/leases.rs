@@ -25,6 +25,8 @@ struct Guard {
     has_lease: bool,
     /// Looked for at each renewal until it is found.
     page: Option<LeasePage>,
+    /// What the supervisor was last told. A suspension freezes the step too.
+    is_suspended: bool,
 }
 
 impl Guard {
@@ -51,7 +53,7 @@ impl Guard {
 impl Leases {
     /// The guard of a step was started, or found after a restart.
     pub(super) fn add(&self, step: StepKey, pid: i32, has_lease: bool) {
-        self.guards().insert(step, Guard { pid, has_lease, page: None });
+        self.guards().insert(step, Guard { pid, has_lease, page: None, is_suspended: false });
     }
 
     /// Touches no file of the spool. `mark` is that of the spool.
@@ -69,6 +71,19 @@ impl Leases {
         for page in steps.iter().filter_map(|step| guards.get(step)?.page.as_ref()) {
             page.allow_thaw(until_ms);
         }
+    }
+
+    pub(super) fn set_suspended(&self, step: StepKey, is_suspended: bool) {
+        if let Some(guard) = self.guards().get_mut(&step) {
+            guard.is_suspended = is_suspended;
+        }
+    }
+
+    /// Whether the step may be frozen because of the lease alone. A guard that was killed has no page to show that.
+    pub(super) fn may_be_frozen(&self, step: StepKey) -> bool {
+        let guards = self.guards();
+        let Some(guard) = guards.get(&step) else { return true };
+        guard.has_lease && !guard.is_suspended && guard.page.as_ref().is_none_or(LeasePage::is_frozen)
     }
 
     pub(super) fn on_exit(&self, step: StepKey, exit: &StepExit) {
@@ -99,6 +114,25 @@ mod tests {
     use muster_model::agent::AttemptKey;
 
     use super::*;
+
+    #[test]
+    fn a_step_may_be_frozen_unless_its_page_or_a_suspension_says_otherwise() {
+        let step = StepKey { attempt: AttemptKey { sluid: 8, attempt: 1 }, step: 0 };
+        let leases = Leases::default();
+        leases.add(step, std::process::id() as i32, true);
+        assert!(leases.may_be_frozen(step), "its guard has no page");
+        leases.set_suspended(step, true);
+        assert!(!leases.may_be_frozen(step));
+        leases.set_suspended(step, false);
+
+        let (page, _file) = LeasePage::create(&marker("own", step), 300).unwrap();
+        leases.renew("own", 300);
+        assert!(!leases.may_be_frozen(step));
+        assert!(page.on_frozen() && leases.may_be_frozen(step));
+        leases.allow_thaw(&[step], 900);
+        assert!(leases.may_be_frozen(step), "its supervisor has not acted yet");
+        assert!(page.revive(400) && !leases.may_be_frozen(step));
+    }
 
     #[test]
     fn each_step_must_stop_at_the_end_of_its_own_lease() {

@@ -18,6 +18,7 @@ mod registry;
 mod spawn;
 mod steps;
 mod stored_lease;
+mod thaw_checks;
 mod unkillable;
 mod watch;
 mod watchdog;

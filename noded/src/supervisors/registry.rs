@@ -27,7 +27,7 @@ use super::Probes;
 use super::context::{Context, StepSettings};
 use super::newest_write::NewestWrite;
 use super::steps::{Ending, News, SpoolWork, Steps};
-use super::{cleanup, namespaces, unkillable, watch};
+use super::{cleanup, namespaces, thaw_checks, unkillable, watch};
 use crate::broadcast;
 use crate::containment::daemon_children;
 use crate::file_reading::not_read;
@@ -186,6 +186,13 @@ impl Steps for Supervisors {
     fn thaw(&self, steps: &[StepKey], until_ms: u64) {
         self.context.leases.allow_thaw(steps, until_ms);
         self.context.stored_lease.on_thawed(steps);
+        for &step in steps {
+            if self.context.leases.may_be_frozen(step) && self.context.thaw_checks.begin(step) {
+                let context = self.context.clone();
+                // May wait: it runs on the spool's thread.
+                self.spawn(context.names.of_step(step), async move { thaw_checks::check(&context, step).await });
+            }
+        }
     }
 
     fn await_srun(&self, step: StepKey) {
@@ -229,6 +236,7 @@ impl Steps for Supervisors {
     }
 
     fn suspend(&self, step: StepKey, suspended: bool) {
+        self.context.leases.set_suspended(step, suspended);
         self.order(step, to_step::Body::Suspend(suspended));
     }
 

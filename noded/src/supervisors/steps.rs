@@ -64,7 +64,7 @@ pub trait Steps: Send + Sync + 'static {
     fn keep_lease(&self, until_ms: u64);
     /// Says whether the cluster relies on the lease. If it does not, steps that outlive it are no reason for a reset.
     fn set_lease_relied_on(&self, _is_relied_on: bool) {}
-    /// Lets these steps run until this instant, also if they were frozen at the end of the lease.
+    /// Lets these steps run until this instant, also if they were frozen at the end of the lease. Result: `ThawFailed`.
     fn thaw(&self, _steps: &[StepKey], _until_ms: u64) {}
     /// Keeps a step from ending because its srun has not come back, for the next 30 seconds.
     fn await_srun(&self, _step: StepKey) {}

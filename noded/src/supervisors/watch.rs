@@ -45,12 +45,15 @@ struct Orders {
     waiting: mpsc::Receiver<ToStep>,
     /// One of those that were taken sends SIGKILL or SIGTERM.
     has_signalled: bool,
+    /// One of them ends the step because this node has failed.
+    has_node_failed: bool,
 }
 
 impl Orders {
     async fn next(&mut self) -> Option<ToStep> {
         let order = self.waiting.recv().await?;
         self.has_signalled |= outer_job::is_deadly(&order);
+        self.has_node_failed |= matches!(&order.body, Some(to_step::Body::End(end)) if end.is_failure_of_node());
         Some(order)
     }
 }
@@ -69,7 +72,7 @@ pub(super) async fn watch(
         Some(launch) => start(context, step, &launch).await.map(Some),
     };
     drop(starting);
-    let mut orders = Orders { waiting: orders, has_signalled: false };
+    let mut orders = Orders { waiting: orders, has_signalled: false, has_node_failed: false };
     let exit = match started {
         Ok(connection) => until_exit(context, step, connection, &mut orders).await,
         // Without a directory nothing was started, so there is nothing to search for.
@@ -143,7 +146,7 @@ async fn until_exit(
             warn!("the supervisor was killed; ending the processes that it left");
             cleanup::end_step(context, step).await;
             let error = "the step's supervisor was killed".to_owned();
-            return StepExit { wait_status: 9, error, ..StepExit::default() };
+            return StepExit { wait_status: 9, error, void: orders.has_node_failed, ..StepExit::default() };
         }
         sleep(LOOK_AGAIN).await;
     }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use nix::libc;
 
-use super::files::{pids, tree, write};
+use super::files::{pids, read, tree, write};
 use super::{CPUACCT, CPUSET, DEVICES, FREEZER, MEMORY};
 use crate::containment::process::Process;
 use crate::containment::search::Search;
@@ -69,6 +69,13 @@ impl Cgroups {
             };
             write(&self.of_step(hierarchy), file, value).is_ok()
         })
+    }
+
+    /// Whether the step is frozen or being frozen. False if that cannot be read.
+    pub(crate) fn is_frozen(&self) -> bool {
+        let Some(hierarchy) = self.with(FREEZER) else { return false };
+        let file = if hierarchy.is_unified { "cgroup.freeze" } else { "freezer.self_freezing" };
+        read(&self.of_step(hierarchy), file).trim() == "1"
     }
 
     /// Kills all processes, however fast they fork, and leaves the step thawed.
