@@ -77,7 +77,8 @@ async fn wait(client: &Client, job: &JobSpec, reporter: Reporter) -> Result<(), 
         // The newest step is the most likely one to end last.
         let Some((sluid, step_id)) = list.steps.iter().rev().find_map(of_srun) else { return Ok(()) };
         reporter.verbose(&format!("waiting for step {step_id} of JobId={job}"));
-        let ended = client.call(request::Body::WaitStep(WaitStep { sluid, step_id, patience_ms: PATIENCE_MS })).await;
+        let wait = WaitStep { sluid, step_id, patience_ms: PATIENCE_MS, ..WaitStep::default() };
+        let ended = client.call(request::Body::WaitStep(wait)).await;
         ended.map_err(|error| failed(Refusal::of(&error, "whether the step has ended")))?;
     }
 }

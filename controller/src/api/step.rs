@@ -19,6 +19,19 @@ const SHORT_PROGRAM_BYTES_MAX: usize = 4 * 1024;
 /// Of the command line of srun, so much is kept for listings, bytes.
 const SUBMIT_LINE_BYTES_MAX: usize = 512;
 
+/// The process that asks for a step.
+#[derive(PartialEq)]
+struct Srun {
+    host: String,
+    pid: u32,
+}
+
+impl Srun {
+    fn of(spec: &StepSpec) -> Self {
+        Self { host: spec.srun_host.clone(), pid: spec.srun_pid }
+    }
+}
+
 /// Takes arguments and `--multi-prog` text out of `spec` if they are long.
 fn take_program(spec: &mut StepSpec) -> Result<Bytes, Refusal> {
     if spec.multi_prog_text.len() > MULTI_PROG_BYTES_MAX {
@@ -51,11 +64,13 @@ impl Call<'_> {
             step.components.push(self.step_command(request).await?);
         }
         let sluids: Vec<u64> = step.components.iter().map(|part| part.sluid).collect();
+        let srun = step.spec.as_ref().map(Srun::of);
         let answer = self.propose(command::Body::CreateStep(step)).await?;
-        let mut made = self.step_made(answer.sluid, answer.step_id)?;
+        let mut made = self.step_made(answer.sluid, answer.step_id, srun.as_ref())?;
         for (at, sluid) in (1..).zip(sluids) {
             // Steps of the same job have consecutive numbers.
-            made.components.push(self.step_made(sluid, answer.step_id + if sluid == answer.sluid { at } else { 0 })?);
+            let step_id = answer.step_id + if sluid == answer.sluid { at } else { 0 };
+            made.components.push(self.step_made(sluid, step_id, srun.as_ref())?);
         }
         Ok(reply::Body::StepMade(made))
     }
@@ -91,7 +106,7 @@ impl Call<'_> {
             step.caller_sluid = request.caller_sluid;
             step.caller_attempt = request.caller_attempt;
         }
-        // Apply answers a repeated request from its memory, with a step number that the next run may have too.
+        // Apply would answer a repeated request from its memory, without this check.
         if self.member.local.read(|cluster| cluster.is_from_earlier_run(&step)) {
             return Err(Refusal::slurm(errno::ESLURM_ALREADY_DONE));
         }
@@ -105,10 +120,14 @@ impl Call<'_> {
         self.change(command::Body::SignalStep(request)).await
     }
 
-    fn step_made(&self, sluid: u64, step_id: u32) -> Result<StepMade, Refusal> {
+    fn step_made(&self, sluid: u64, step_id: u32, srun: Option<&Srun>) -> Result<StepMade, Refusal> {
         let made = self.member.local.read(|cluster| {
             let job = cluster.jobs.get(sluid)?;
             let step = job.step(step_id)?;
+            // Apply answers a repeated request from its memory, with a step number that the next run may have too.
+            if step.spec().map(Srun::of).as_ref() != srun {
+                return None;
+            }
             Some(StepMade {
                 step_id,
                 components: Vec::new(),

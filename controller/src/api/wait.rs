@@ -43,7 +43,7 @@ impl Call<'_> {
             return Ok(reply::Body::StepNow(StepNow::default()));
         }
         self.wait(request.patience_ms, || {
-            let now = views::step_now(self.member, request.sluid, request.step_id);
+            let now = views::step_now(self.member, &request);
             let over = now.reached || !now.known;
             (request.sluid, over, reply::Body::StepNow(now))
         })

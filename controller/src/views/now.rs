@@ -5,7 +5,7 @@ use muster_dialect::hostlist;
 use muster_dialect::state::JobState;
 use muster_model::cluster::{Cluster, Job};
 use muster_proto::durable::NodePhase;
-use muster_proto::wire::{JobNodes, JobNow, NodeAddresses, StepNow, StepPlace};
+use muster_proto::wire::{JobNodes, JobNow, NodeAddresses, StepNow, StepPlace, WaitStep};
 
 use super::context::DisplayContext;
 use super::job::info;
@@ -42,8 +42,13 @@ fn places(cluster: &Cluster, job: &Job) -> Vec<StepPlace> {
     allocations.filter_map(place).collect()
 }
 
-pub(crate) fn step_now(member: &ReplicaContext, sluid: u64, step_id: u32) -> StepNow {
+pub(crate) fn step_now(member: &ReplicaContext, request: &WaitStep) -> StepNow {
+    let WaitStep { sluid, step_id, attempt, .. } = *request;
     let Some(job) = member.local.read(|cluster| cluster.jobs.get(sluid).cloned()) else { return StepNow::default() };
+    // Each run numbers its steps from 0.
+    if attempt != 0 && attempt != job.run() {
+        return StepNow::default();
+    }
     let context = DisplayContext::of(member);
     let Some(record) = job.step(step_id).map(|step| job.step_record(step)) else { return StepNow::default() };
     let failed_nodes = member.local.read(|cluster| failed_nodes(cluster, &job));

@@ -1,7 +1,7 @@
 //! Steps of srun: the orders to the node, and the listings.
 
 use muster_proto::durable::{Exec, JobKind, JobSpec, Request as Ask, StepSpec, StepState};
-use muster_proto::wire::{ListHistory, MakeStep, Submit, WaitJob, order, reply, request, wait_job};
+use muster_proto::wire::{ListHistory, MakeStep, Submit, WaitJob, WaitStep, order, reply, request, wait_job};
 
 use crate::stage::*;
 
@@ -59,5 +59,20 @@ async fn long_arguments_reach_the_node_whole_and_stay_out_of_listings() {
         }
     })
     .await;
+    controller.stop().await;
+}
+
+#[tokio::test]
+async fn a_step_is_unknown_to_a_question_about_another_run() {
+    let controller = one().await;
+    let alice = client(ALICE, &controller);
+    let mut node = FakeNode::open(&controller, "n1").await.unwrap();
+    let sluid = allocation(&alice, &mut node).await;
+    let spec = StepSpec { step_id: u32::MAX, ntasks: 1, ..StepSpec::default() };
+    call(&alice, request::Body::MakeStep(MakeStep { sluid, spec: Some(spec), ..MakeStep::default() })).await;
+    for (attempt, is_known) in [(0, true), (1, true), (2, false)] {
+        let answer = call(&alice, request::Body::WaitStep(WaitStep { sluid, attempt, ..WaitStep::default() })).await;
+        assert!(matches!(answer, reply::Body::StepNow(now) if now.known == is_known), "attempt {attempt}");
+    }
     controller.stop().await;
 }

@@ -102,7 +102,7 @@ async fn make_step(client: &Client, sluid: u64, work: Work) -> Result<u32, Strin
 
 async fn wait_step(client: &Client, sluid: u64, step_id: u32) -> Result<(), String> {
     loop {
-        let wait = WaitStep { sluid, step_id, patience_ms: PATIENCE_MS };
+        let wait = WaitStep { sluid, step_id, patience_ms: PATIENCE_MS, ..WaitStep::default() };
         match until_told(client, request::Body::WaitStep(wait)).await? {
             reply::Body::StepNow(now) if now.reached || !now.known => return Ok(()),
             _ => sleep(LOOK).await,

@@ -54,7 +54,11 @@ fn addressed_to(made: &StepMade) -> SignalStep {
 /// A node tells srun and the cluster of the end of a step at the same time. Until the cluster knows, the next step of a
 /// script would find the resources taken. The wait is limited, so that a script goes on without controllers.
 pub(super) async fn until_end_is_known(client: &Client, made: &StepMade) {
-    let wait = WaitStep { sluid: made.sluid, step_id: made.step_id, patience_ms: KNOWN_WITHIN_MS };
     let limit = Duration::from_millis(KNOWN_WITHIN_MS.into());
-    let _unknown = timeout(limit, client.call(request::Body::WaitStep(wait))).await;
+    let _unknown = timeout(limit, client.call(wait_for(made, KNOWN_WITHIN_MS))).await;
+}
+
+/// Asks for the end of this step. It names the run, because the job's next run has steps with the same numbers.
+pub(super) fn wait_for(made: &StepMade, patience_ms: u32) -> request::Body {
+    request::Body::WaitStep(WaitStep { sluid: made.sluid, attempt: made.attempt, step_id: made.step_id, patience_ms })
 }

@@ -8,12 +8,13 @@ use futures::StreamExt;
 use muster_channel::CallError;
 use muster_proto::durable::{EndCause, StepState};
 use muster_proto::wire::{
-    AttachStep, FromTasks, Input, Resize, StepMade, StepPlace, ToTasks, WaitStep, from_tasks, reply, request, to_tasks,
+    AttachStep, FromTasks, Input, Resize, StepMade, StepNow, StepPlace, ToTasks, from_tasks, reply, to_tasks,
 };
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_stream::wrappers::ReceiverStream;
 
+use super::ending::wait_for;
 use super::sent_input::SentInput;
 use super::tree::{Frames, Lane};
 use crate::connect::{Client, Reach};
@@ -348,23 +349,29 @@ impl Link {
     /// Asks the cluster whether the step has ended. `None`: it has not, or no controller answers.
     async fn ask_cluster(&self) -> Option<StepOutcome> {
         let client: &Client = &self.reach.client;
-        let wait = WaitStep { sluid: self.step.sluid, step_id: self.step.step_id, patience_ms: 0 };
         // Controllers may all be away while the node is there: it must not wait for them.
-        let answer = timeout(ASK_WITHIN, client.call(request::Body::WaitStep(wait))).await;
+        let answer = timeout(ASK_WITHIN, client.call(wait_for(&self.step, 0))).await;
         let Ok(Ok(reply::Body::StepNow(now))) = answer else { return None };
-        // With `--no-kill` the job goes on, and the step would never end by itself.
-        if now.failed_nodes.contains(&self.place.node) {
-            return Some(StepOutcome { node_failed: true, wait_status: 0 });
-        }
-        if !now.known {
-            return Some(StepOutcome { node_failed: false, wait_status: NOT_REPORTED });
-        }
-        let step = now.step.and_then(|info| info.step?.progress).unwrap_or_default();
-        if !now.reached && step.state() != StepState::Ended {
-            return None;
-        }
-        Some(StepOutcome { node_failed: step.cause() == EndCause::NodeFail, wait_status: step.wait_status })
+        outcome_on(&self.place.node, self.step.attempt, now)
     }
+}
+
+/// What the cluster's answer means for the tasks of this run on this node. `None`: they may still run.
+fn outcome_on(node: &str, attempt: u32, now: StepNow) -> Option<StepOutcome> {
+    // A controller of 0.4.0 ignores the run in the question, and answers for the newest one.
+    let is_of_later_run = attempt != 0 && now.step.as_ref().is_some_and(|info| info.restarts >= attempt);
+    if !now.known || is_of_later_run {
+        return Some(StepOutcome { node_failed: false, wait_status: NOT_REPORTED });
+    }
+    // With `--no-kill` the job goes on, and the step would never end by itself.
+    if now.failed_nodes.iter().any(|name| name == node) {
+        return Some(StepOutcome { node_failed: true, wait_status: 0 });
+    }
+    let step = now.step.and_then(|info| info.step?.progress).unwrap_or_default();
+    if !now.reached && step.state() != StepState::Ended {
+        return None;
+    }
+    Some(StepOutcome { node_failed: step.cause() == EndCause::NodeFail, wait_status: step.wait_status })
 }
 
 async fn next_input<'a>(
@@ -378,7 +385,20 @@ async fn next_input<'a>(
 
 #[cfg(test)]
 mod tests {
+    use muster_proto::wire::StepInfo;
+
     use super::*;
+
+    #[test]
+    fn an_answer_about_a_later_run_is_no_result_of_this_one() {
+        let status = |restarts, reached| {
+            let step = Some(StepInfo { restarts, ..StepInfo::default() });
+            let now = StepNow { known: true, step, reached, ..StepNow::default() };
+            outcome_on("n1", 2, now).map(|outcome| outcome.wait_status)
+        };
+        assert_eq!([status(1, false), status(1, true)], [None, Some(0)]);
+        assert_eq!([status(2, false), status(2, true)], [Some(NOT_REPORTED); 2]);
+    }
 
     #[test]
     fn a_refusal_of_another_users_step_is_final_at_once() {
