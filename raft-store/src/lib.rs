@@ -45,8 +45,8 @@ mod transport;
 
 pub use apply_progress::applying_here;
 pub use backup::{
-    BackupError, Conversion, Converter, Recovered, Restored, SavedSnapshot, SkippableEntry, SnapshotInfo, SoleVoter,
-    convert_snapshot, convert_store, inspect, recover, restore, restore_copy, skip_entry, skippable,
+    BackupError, Conversion, Converter, OlderJobs, Recovered, Restored, SavedSnapshot, SkippableEntry, SnapshotInfo,
+    SoleVoter, convert_snapshot, convert_store, inspect, recover, restore, restore_copy, skip_entry, skippable,
     snapshot_cluster_id, survivor,
 };
 pub use durations::{DURATION_BUCKETS_US, Durations, Times};

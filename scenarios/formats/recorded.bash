@@ -148,6 +148,7 @@ expect_snapshot_to_restore() {
   muster snapshot restore "$DIR/last.snapshot" --name c1 >restore.out 2>&1 || fail "a restore" "$(cat restore.out)"
   start_controllers
   expect_listings "$1"
+  expect 'held after a restore' "$(squeue -h -n later -o %r)" "the reason of a job that waited for its time"
   local listings='squeue -a -t all -S i -o "%i %j %u %T"; sacct -aP -S 2020-01-01 -o jobid,state,end'
   must muster snapshot try "$DIR/last.snapshot" -- sh -c "$listings"
   expect "$(sh -c "$listings")" "$OUT" "the listings of a copy"

@@ -50,7 +50,10 @@ await 15 'bob|FAILED|4:0' result "$meanwhile"
 expect 'PENDING ran after the snapshot, held' "$(queued "$vanished" '%T %r')"
 expect 'PENDING ran after the snapshot, held' "$(queued "$finished" '%T %r')"
 
-# The job on the silent node could start elsewhere now. A new job does.
+# After its release, the job on the silent node could start elsewhere. A new job does.
+expect 'PENDING held after a restore' "$(queued "$waiting" '%T %r')"
+must muster snapshot release
+expect_part 'have not reported: n4' "$OUT"
 must scontrol update JobId="$waiting" StartTime=now ReqNodeList=n3
 submit bob -w n3 --wrap true
 await_state "$JOB" COMPLETED

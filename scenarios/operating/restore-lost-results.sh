@@ -39,6 +39,7 @@ for job in "$work" "${array}_1" "${array}_2"; do
 done
 await 20 "$next_time" shown job "$yearly" StartTime
 await_reason "$yearly" BeginTime
+must muster snapshot release
 touch go.{3,4}
 await_state "${array}_4" COMPLETED
 expect "1 2 3 4" "$(xargs <starts)" "the tasks that have run"

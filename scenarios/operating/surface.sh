@@ -152,6 +152,7 @@ snapshot restore missing --config host --name c1
 snapshot restore missing --ignore-address
 snapshot list
 snapshot adopted
+snapshot release
 snapshot resume --why test
 import slurm --from missing --delete --dry-run
 import slurm --via false --bin missing --since now --export export

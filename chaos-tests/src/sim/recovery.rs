@@ -1,7 +1,9 @@
 //! A majority is permanently lost, and after a forced recovery the remaining controller
 //! continues alone, in a new generation. Or all are lost, and a snapshot is restored.
+//!
+//! Neither holds the older jobs, so that only the reports of the nodes keep a job from running twice.
 
-use muster_raft_store::{SoleVoter, StoreKind, recover, restore};
+use muster_raft_store::{OlderJobs, SoleVoter, StoreKind, recover, restore};
 use turmoil::Sim;
 
 use super::site::{CLIENT_PORT, REPLICA_PORT};
@@ -40,7 +42,7 @@ impl Storm {
         let Some((name, _)) = self.world.seats.replicas().into_iter().next() else { return Vec::new() };
         let _ = self.crash_controller(sim, now_ms, name.clone());
         let voter = sole_voter(&name, now_ms);
-        match recover(&StoreKind::Memory(self.world.disks[&name].clone()), &voter) {
+        match recover(&StoreKind::Memory(self.world.disks[&name].clone()), &voter, OlderJobs::Start) {
             Ok(recovered) => self.world.trace.event_at(now_ms, &format!("{name} goes on alone: {recovered:?}")),
             Err(why) => self.world.seats.failed(&name, &format!("forced recovery: {why}")),
         }
@@ -56,7 +58,7 @@ impl Storm {
             self.put_new_disk(name);
         }
         let store = StoreKind::Memory(world.disks[&all[0]].clone());
-        if let Err(why) = restore(&store, &snapshot[..], &sole_voter(&all[0], now_ms), |_| Ok(None)) {
+        if let Err(why) = restore(&store, &snapshot[..], &sole_voter(&all[0], now_ms), OlderJobs::Start, |_| Ok(None)) {
             world.seats.failed(&all[0], &format!("restore: {why}"));
         }
         world.oracle.seen().restored_ms = Some(now_ms);

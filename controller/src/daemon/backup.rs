@@ -12,7 +12,7 @@ use muster_dialect::conf::{Config, SISTERS, extensions, file_name};
 use muster_dialect::{date, hostlist};
 use muster_model::cluster::{Cluster, setting_beyond};
 use muster_proto::durable::ConfigFiles;
-use muster_raft_store::{ENTRY_BYTES_MAX, StoreKind};
+use muster_raft_store::{ENTRY_BYTES_MAX, OlderJobs, StoreKind};
 use prost::Message;
 
 use super::flags::RestoredConfig;
@@ -40,7 +40,13 @@ pub(super) fn inspect(file: &Path) -> Result<()> {
 }
 
 /// Makes the empty state directory the only replica of the restored cluster.
-pub(super) fn restore(file: &Path, config: Option<RestoredConfig>, ignored: &[String], plan: &Plan) -> Result<()> {
+pub(super) fn restore(
+    file: &Path,
+    config: Option<RestoredConfig>,
+    ignored: &[String],
+    older_jobs: OlderJobs,
+    plan: &Plan,
+) -> Result<()> {
     let dir = &plan.state_dir;
     if let Some(parent) = dir.parent() {
         fs::create_dir_all(parent).with_context(|| parent.display().to_string())?;
@@ -50,14 +56,15 @@ pub(super) fn restore(file: &Path, config: Option<RestoredConfig>, ignored: &[St
         tls::check_kept(cluster, plan)?;
         files_to_apply(cluster, config, plan)
     };
-    let restored = muster_raft_store::restore(&StoreKind::Disk(dir.clone()), open(file)?, &sole_voter(plan), configure);
+    let store = StoreKind::Disk(dir.clone());
+    let restored = muster_raft_store::restore(&store, open(file)?, &sole_voter(plan), older_jobs, configure);
     let restored = restored.with_context(|| format!("{} was not restored", file.display()))?;
     give_to_slurm_user(plan)?;
     tls::take_own_name(plan)?;
     println!(
         "{}: replica {} of generation {}, as of entry {}. Start this controller, then the others with empty directories \
          and without /var/lib/muster/controller.state.\n\
-         Then \"muster snapshot adopted\" lists the jobs that began after the snapshot",
+         Then \"muster snapshot adopted\" lists the jobs that began after the snapshot, and those that are held",
         dir.display(),
         restored.identity.replica,
         restored.identity.generation,

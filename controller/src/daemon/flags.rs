@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use anyhow::{Context, Result, bail};
 use lexopt::Arg;
 use lexopt::ValueExt;
+use muster_raft_store::OlderJobs;
 
 /// The text of `--help`.
 pub(super) const HELP: &str = "\
@@ -35,6 +36,7 @@ Instead of running the controller:
   --try FILE [COMMAND...]  Restore a snapshot as a temporary, read-only copy without a network, and run COMMAND or a shell on it.
   --recover                After a majority of the controllers was lost for good: show what this store contains, and what may be lost
                            if the cluster continues with it alone. --recover --accept-loss does it.
+  --no-hold                After --restore or --recover: let waiting jobs start by themselves, also those that were cancelled since.
   --skip-entry INDEX       If a log entry crashes every controller that applies it: show the entry, and how to continue without it.
                            --skip-entry INDEX --accept-loss does it.
 ";
@@ -92,6 +94,8 @@ pub(super) struct Flags {
     pub(super) log_json: bool,
     /// A restore goes on although something answers at these addresses.
     pub(super) ignored_addresses: Vec<String>,
+    /// For a restore or a forced recovery.
+    pub(super) older_jobs: OlderJobs,
     /// Do this instead of running.
     pub(super) store_action: Option<StoreAction>,
 }
@@ -129,6 +133,14 @@ impl Flags {
                 }
                 Arg::Long("ignore-address") if matches!(flags.store_action, Some(StoreAction::Restore { .. })) => {
                     flags.ignored_addresses.push(parser.value()?.string()?);
+                }
+                Arg::Long("no-hold")
+                    if matches!(
+                        flags.store_action,
+                        Some(StoreAction::Restore { .. } | StoreAction::Recover { .. })
+                    ) =>
+                {
+                    flags.older_jobs = OlderJobs::Start;
                 }
                 Arg::Long("try") => {
                     let file = path(parser.value()?)?;
@@ -210,6 +222,10 @@ mod tests {
         assert_eq!(action("--restore /a"), Some(StoreAction::Restore { file: "/a".into(), config: None }));
         assert_eq!(action("--skip-entry 7"), Some(StoreAction::Skip { index: 7, accept_loss: false }));
         assert_eq!(action("--skip-entry 7 --accept-loss"), Some(StoreAction::Skip { index: 7, accept_loss: true }));
+        for line in ["--restore /a --no-hold", "--recover --no-hold --accept-loss"] {
+            assert!(matches!(parse(line), Ok(CommandLine::Run(Flags { older_jobs: OlderJobs::Start, .. }))), "{line}");
+        }
+        assert!(parse("--no-hold").is_err());
         assert!(parse("--accept-loss").is_err() && parse("--skip-entry x").is_err());
     }
 }

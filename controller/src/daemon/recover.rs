@@ -3,7 +3,7 @@
 //! May wait: it runs in place of the daemon.
 
 use anyhow::{Result, bail};
-use muster_raft_store::{Recovered, survivor};
+use muster_raft_store::{OlderJobs, Recovered, survivor};
 
 use super::plan::Plan;
 use super::store::{hex, own_store, running_controllers, sole_voter};
@@ -33,19 +33,19 @@ pub(super) fn explain(plan: &Plan) -> Result<()> {
     bail!(MAY_BE_LOST)
 }
 
-pub(super) fn recover(plan: &Plan) -> Result<()> {
+pub(super) fn recover(older_jobs: OlderJobs, plan: &Plan) -> Result<()> {
     if let Some(address) = running_controllers(plan).first() {
         bail!("a controller runs at {address}: stop all of them first, or they would continue as the old cluster");
     }
     plan.user.become_it()?;
     let store = own_store(plan)?;
     println!("{}", describe(plan, &survivor(&store)?));
-    let recovered = muster_raft_store::recover(&store, &sole_voter(plan))?;
+    let recovered = muster_raft_store::recover(&store, &sole_voter(plan), older_jobs)?;
     println!(
         "The cluster continues with this controller alone, in generation {}. What others acknowledged after that entry is lost.\n\
          Next: start this controller, empty the state directories of the others ({}), remove their \
          /var/lib/muster/controller.state, and start them.\n\
-         Then \"muster snapshot adopted\" lists the jobs that began after that entry",
+         Then \"muster snapshot adopted\" lists the jobs that began after that entry, and those that are held",
         recovered.identity.generation,
         plan.controllers.join(", ")
     );

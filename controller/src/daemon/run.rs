@@ -35,11 +35,11 @@ fn act_on_store(action: &StoreAction, flags: &Flags) -> Result<()> {
     match action {
         StoreAction::Inspect(file) => backup::inspect(file),
         StoreAction::Restore { file, config } => {
-            backup::restore(file, *config, &flags.ignored_addresses, &Plan::make(flags)?)
+            backup::restore(file, *config, &flags.ignored_addresses, flags.older_jobs, &Plan::make(flags)?)
         }
         StoreAction::Try { file, command } => exit_at_once(copy::run(file, command)?),
         StoreAction::Recover { accept_loss: false } => recover::explain(&Plan::make(flags)?),
-        StoreAction::Recover { accept_loss: true } => recover::recover(&Plan::make(flags)?),
+        StoreAction::Recover { accept_loss: true } => recover::recover(flags.older_jobs, &Plan::make(flags)?),
         StoreAction::Skip { index, accept_loss } => skip::run(*index, *accept_loss, &Plan::make(flags)?),
     }
 }

@@ -1,12 +1,14 @@
 //! What the newest restore has found on the nodes, for `muster snapshot adopted`.
 
 use muster_dialect::hostlist;
+use muster_model::cluster::Job;
+use muster_proto::durable::{AdoptionRow, adoption_row::Outcome};
 use muster_proto::wire::AdoptionList;
 
 use crate::context::ReplicaContext;
 use crate::request::{Caller, Refusal};
 
-/// Jobs in the answer. They are copied while the state is locked.
+/// Jobs in each list of the answer. They are copied while the state is locked.
 const LISTED_MAX: usize = 100_000;
 
 /// Only for administrators: it names the jobs of all users.
@@ -17,7 +19,18 @@ pub(crate) fn adoptions(member: &ReplicaContext, caller: &Caller) -> Result<Adop
         AdoptionList {
             adoption: cluster.meta().adoption,
             jobs: cluster.adoptions.iter().take(LISTED_MAX).cloned().collect(),
+            held: cluster.held_after_restore().take(LISTED_MAX).map(|job| held_row(job)).collect(),
             unreported: hostlist::fold_sorted(&unreported.map(|node| node.name()).collect::<Vec<_>>()),
         }
     }))
+}
+
+fn held_row(job: &Job) -> AdoptionRow {
+    AdoptionRow {
+        sluid: job.sluid(),
+        job: job.row.job_text(),
+        user: job.spec().identity.user_name.clone(),
+        outcome: Outcome::Held.into(),
+        ..AdoptionRow::default()
+    }
 }

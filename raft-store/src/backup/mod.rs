@@ -79,6 +79,16 @@ pub struct SoleVoter {
     pub now_s: u64,
 }
 
+/// What a new generation does with the jobs from before it that have yet to start or restart.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum OlderJobs {
+    /// They wait until a person releases them, because the state may lack their cancellation.
+    #[default]
+    Hold,
+    /// They start when all nodes have reported.
+    Start,
+}
+
 /// The number of a generation is the second in which it began, counted from this time: the beginning of 2026.
 const GENERATIONS_FROM_S: u64 = 1_767_225_600;
 
@@ -104,6 +114,7 @@ fn first_of_generation(
     stamp_ms: u64,
     feature_level: u32,
     files: Option<ConfigFiles>,
+    older_jobs: OlderJobs,
 ) -> LogRecord {
     use muster_proto::durable::{Batch, BeginGeneration, Channel, Command, Origin, command::Body};
     use prost::Message;
@@ -115,6 +126,7 @@ fn first_of_generation(
         client_address: voter.client_address.clone(),
         store_id: identity.store_id.to_vec().into(),
         files,
+        holds_jobs: older_jobs == OlderJobs::Hold,
     };
     let origin = Origin { channel: Channel::Leader.into(), admin: true, ..Origin::default() };
     let command = Command { origin: Some(origin), request: None, body: Some(Body::BeginGeneration(begin)) };

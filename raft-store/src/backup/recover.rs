@@ -5,7 +5,7 @@
 
 use prost::Message;
 
-use super::{BackupError, SoleVoter, first_of_generation, next_generation, sole_membership};
+use super::{BackupError, OlderJobs, SoleVoter, first_of_generation, next_generation, sole_membership};
 use crate::encoding::{AppliedRecord, LogRecord, MembershipRecord, Payload, Position, VoteRecord};
 use crate::identity::Identity;
 use crate::store::{self, Fact, LogOp, Store, StoreKind, Watermark, failure};
@@ -46,20 +46,20 @@ pub fn survivor(kind: &StoreKind) -> Result<Recovered, BackupError> {
 ///
 /// # Errors
 /// The store belongs to no replica, is in use, or is damaged. Nothing was changed then.
-pub fn recover(kind: &StoreKind, voter: &SoleVoter) -> Result<Recovered, BackupError> {
+pub fn recover(kind: &StoreKind, voter: &SoleVoter, older_jobs: OlderJobs) -> Result<Recovered, BackupError> {
     let store = store::open(kind)?;
-    let recovered = recover_in(&*store, voter);
+    let recovered = recover_in(&*store, voter, older_jobs);
     store.close();
     recovered
 }
 
-fn recover_in(store: &dyn Store, voter: &SoleVoter) -> Result<Recovered, BackupError> {
+fn recover_in(store: &dyn Store, voter: &SoleVoter, older_jobs: OlderJobs) -> Result<Recovered, BackupError> {
     let found = inspect(store)?;
     let generation = next_generation(found.identity.generation, voter);
     let identity = Identity { generation, name: voter.name.clone(), ..found.identity.clone() };
     let end = Position { term: found.last_term, index: found.last_index };
     let applied = store.rows().applied()?;
-    append(store, end.max(applied.map_or(end, |applied| applied.at)), &identity, voter)?;
+    append(store, end.max(applied.map_or(end, |applied| applied.at)), &identity, voter, older_jobs)?;
     store.set_identity(&identity)?;
     Ok(Recovered { identity, ..found })
 }
@@ -112,7 +112,13 @@ fn membership(
 }
 
 /// Appends two entries of a new term: the membership with only this replica, and the first entry of the generation.
-fn append(store: &dyn Store, end: Position, identity: &Identity, voter: &SoleVoter) -> Result<(), BackupError> {
+fn append(
+    store: &dyn Store,
+    end: Position,
+    identity: &Identity,
+    voter: &SoleVoter,
+    older_jobs: OlderJobs,
+) -> Result<(), BackupError> {
     let log = store.log();
     let voted = log.fact(Fact::Vote)?.map(|bytes| VoteRecord::decode(&bytes[..])).transpose().map_err(failure)?;
     let term = end.term.max(voted.map_or(0, |vote| vote.term)) + 1;
@@ -120,7 +126,7 @@ fn append(store: &dyn Store, end: Position, identity: &Identity, voter: &SoleVot
     let membership = sole_membership(identity.replica, &voter.address, None);
     let membership = LogRecord { at: at(1), payload: Some(Payload::Membership(membership)) };
     // The time stamp can be 0, because the cluster time never goes back.
-    let first = first_of_generation(at(2), identity, voter, 0, feature_level(store)?, None);
+    let first = first_of_generation(at(2), identity, voter, 0, feature_level(store)?, None, older_jobs);
     let vote = VoteRecord { term, candidate: identity.replica, won: false };
     log.write(&[
         LogOp::Put { index: at(1).index, record: membership.encode_to_vec().into() },

@@ -4,13 +4,13 @@ use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use muster_model::cluster::Cluster;
+use muster_model::cluster::{Changes, Cluster};
 use muster_proto::durable::ConfigFiles;
 use prost::Message;
 
 use super::file::Chunks;
 use super::inspect::{begin, cluster_id};
-use super::{BackupError, SoleVoter, first_of_generation, next_generation, sole_membership};
+use super::{BackupError, OlderJobs, SoleVoter, first_of_generation, next_generation, sole_membership};
 use crate::encoding::{AppliedRecord, Header, LogRecord, Payload, Position, VoteRecord};
 use crate::errors::OpenError;
 use crate::identity::Identity;
@@ -40,12 +40,13 @@ pub fn restore(
     kind: &StoreKind,
     source: impl Read,
     voter: &SoleVoter,
+    older_jobs: OlderJobs,
     configure: impl FnOnce(&Cluster) -> Result<Option<ConfigFiles>, String>,
 ) -> Result<Restored, BackupError> {
     match kind {
         StoreKind::Memory(_) => {
             let made = store::open(kind)?;
-            let restored = restore_into(&*made, source, voter, configure);
+            let restored = restore_into(&*made, source, voter, older_jobs, configure);
             made.close();
             restored
         }
@@ -54,7 +55,7 @@ pub fn restore(
             let temporary = temporary(path);
             remove(&temporary)?;
             let made = store::open(&StoreKind::Disk(temporary.clone()))?;
-            let restored = restore_into(&*made, source, voter, configure);
+            let restored = restore_into(&*made, source, voter, older_jobs, configure);
             made.close();
             drop(made);
             if restored.is_err() {
@@ -127,10 +128,17 @@ fn restore_into(
     store: &dyn Store,
     source: impl Read,
     voter: &SoleVoter,
+    older_jobs: OlderJobs,
     configure: impl FnOnce(&Cluster) -> Result<Option<ConfigFiles>, String>,
 ) -> Result<Restored, BackupError> {
-    let (header, rows, cluster) = load(store, source)?;
+    let (header, rows, mut cluster) = load(store, source)?;
     let files = configure(&cluster).map_err(BackupError::Refused)?;
+    // Not left to the first entry, which holds nothing in a snapshot of an older release.
+    if older_jobs == OlderJobs::Hold {
+        let mut changes = Changes::default();
+        cluster.hold_jobs_of_snapshot(&mut changes);
+        rows.fill(&changes.rows)?;
+    }
     let meta = cluster.meta();
     let identity = Identity {
         cluster_id: cluster_id(&header)?,
@@ -141,7 +149,7 @@ fn restore_into(
     };
     let at = header.applied.at;
     let first = Position { term: at.term, index: at.index + 1 };
-    let record = first_of_generation(first, &identity, voter, meta.cluster_ms, meta.feature_level, files);
+    let record = first_of_generation(first, &identity, voter, meta.cluster_ms, meta.feature_level, files, older_jobs);
     install(store, rows, at, &identity, &voter.address, &record)?;
     Ok(Restored { identity, index: at.index })
 }

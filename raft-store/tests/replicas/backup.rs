@@ -2,8 +2,8 @@
 
 use futures::StreamExt;
 use muster_raft_store::{
-    BackupError, Identity, MemoryDisk, Options, Replica, SoleVoter, StoreKind, inspect, peek, recover, restore,
-    survivor,
+    BackupError, Identity, MemoryDisk, OlderJobs, Options, Replica, SoleVoter, StoreKind, inspect, peek, recover,
+    restore, survivor,
 };
 
 use crate::cluster::*;
@@ -55,7 +55,7 @@ async fn a_restored_cluster_has_one_replica_and_a_new_generation() {
     let (three, file) = three_and_snapshot().await;
     let before = three.replicas[&1].state().read().unwrap().meta().clone();
     let store = StoreKind::Memory(MemoryDisk::new(9));
-    let restored = restore(&store, &file[..], &new_voter(), |_| Ok(None)).unwrap();
+    let restored = restore(&store, &file[..], &new_voter(), OlderJobs::Hold, |_| Ok(None)).unwrap();
     assert_eq!((restored.identity.generation, restored.identity.cluster_id), (2, CLUSTER_ID));
     assert!(restored.identity.replica > 3, "an id that was never assigned");
     assert_eq!(peek(&store).unwrap().identity.as_ref(), Some(&restored.identity));
@@ -78,7 +78,8 @@ async fn two_restores_of_a_snapshot_begin_two_generations() {
     let mut ids = Vec::new();
     for now_s in [1_800_000_000, 1_800_000_001] {
         let store = StoreKind::Memory(MemoryDisk::new(9));
-        let restored = restore(&store, &file[..], &SoleVoter { now_s, ..new_voter() }, |_| Ok(None)).unwrap();
+        let restored =
+            restore(&store, &file[..], &SoleVoter { now_s, ..new_voter() }, OlderJobs::Hold, |_| Ok(None)).unwrap();
         let first = open_as(store, restored.identity.clone()).await;
         assert_eq!(generation(&first), restored.identity.generation);
         ids.push((restored.identity.generation, first.state().read().unwrap().meta().next_sluid));
@@ -98,12 +99,12 @@ async fn a_restore_on_disk_is_complete_or_leaves_nothing() {
     let middle = damaged.len() / 2;
     damaged[middle] ^= 1;
     for bad in [&damaged[..], &file[..file.len() - 9], &file[..3], b"something else"] {
-        let refused = restore(&store, bad, &new_voter(), |_| Ok(None));
+        let refused = restore(&store, bad, &new_voter(), OlderJobs::Hold, |_| Ok(None));
         assert!(matches!(refused, Err(BackupError::Snapshot(_))), "{refused:?}");
         assert!(!place.exists());
     }
-    let restored = restore(&store, &file[..], &new_voter(), |_| Ok(None)).unwrap();
-    let refused = restore(&store, &file[..], &new_voter(), |_| Ok(None));
+    let restored = restore(&store, &file[..], &new_voter(), OlderJobs::Hold, |_| Ok(None)).unwrap();
+    let refused = restore(&store, &file[..], &new_voter(), OlderJobs::Hold, |_| Ok(None));
     assert!(matches!(refused, Err(BackupError::NotEmpty { .. })), "{refused:?}");
     let left = std::fs::read_dir(directory.path()).unwrap().count();
     assert_eq!(left, 1, "the temporary directory is gone");
@@ -119,7 +120,7 @@ async fn a_restore_on_disk_is_complete_or_leaves_nothing() {
 async fn forced_recovery_lets_one_of_three_replicas_continue_alone() {
     let (mut three, _) = three_and_snapshot().await;
     let store = StoreKind::Memory(three.disks[&2].clone());
-    let running = recover(&store, &new_voter());
+    let running = recover(&store, &new_voter(), OlderJobs::Hold);
     assert!(matches!(running, Err(BackupError::Store(_))), "the replica still runs: {running:?}");
     for replica in 1..=3 {
         three.kill(replica);
@@ -127,7 +128,7 @@ async fn forced_recovery_lets_one_of_three_replicas_continue_alone() {
     let could = survivor(&store).unwrap();
     assert_eq!((could.identity.replica, could.identity.generation, could.voter), (2, 1, true));
     assert_eq!(survivor(&store).unwrap(), could, "it changed nothing");
-    let recovered = recover(&store, &new_voter()).unwrap();
+    let recovered = recover(&store, &new_voter(), OlderJobs::Hold).unwrap();
     assert_eq!((recovered.last_index, recovered.last_term), (could.last_index, could.last_term));
     assert_eq!((recovered.identity.replica, recovered.identity.generation), (2, 2));
     assert_eq!(recovered.members, [1, 2, 3]);
@@ -145,6 +146,6 @@ async fn forced_recovery_lets_one_of_three_replicas_continue_alone() {
 #[tokio::test(start_paused = true)]
 async fn an_empty_store_cannot_be_recovered() {
     let store = StoreKind::Memory(MemoryDisk::new(4));
-    let refused = recover(&store, &new_voter());
+    let refused = recover(&store, &new_voter(), OlderJobs::Hold);
     assert!(matches!(refused, Err(BackupError::NoReplica { .. })), "{refused:?}");
 }

@@ -34,6 +34,7 @@ mod pki;
 mod power;
 mod replica;
 mod replicas;
+mod restored_jobs;
 mod simulate;
 mod simulate_faults;
 mod snapshot;

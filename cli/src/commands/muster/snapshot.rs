@@ -13,7 +13,7 @@ use std::process::Command;
 use muster_channel::{CallError, Saving};
 
 use super::command_line::{Subcommand, valued};
-use super::{REPORTER, print, snapshot_lists, told, with_site};
+use super::{REPORTER, print, restored_jobs, snapshot_lists, told, with_site};
 use crate::connect::{Reach, Refusal, block_on};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
@@ -37,14 +37,17 @@ Run it on the host of a controller whose directory is empty. It is refused while
 OPTIONS are those of muster-controller, such as:
   --config host|snapshot  which configuration to use. Needed if the host's has nodes that the snapshot lacks
   --ignore-address H:P    another program than a controller of this cluster answers at this address
+  --no-hold               let waiting jobs start by themselves, also those that were cancelled after the snapshot
   --name NAME             this host's name in SlurmctldHost, if it differs from the host name
   -f FILE                 use this slurm.conf instead of the usual one",
         )
         .passes_options(),
-    Subcommand::new("snapshot adopted", |_| with_site(|_, reach| block_on(snapshot_lists::adopted(reach))))
-        .about("", "after a restore: list newer jobs that nodes have reported, and nodes that have not reported"),
+    Subcommand::new("snapshot adopted", |_| with_site(|_, reach| block_on(restored_jobs::adopted(reach))))
+        .about("", "after a restore: list newer and held jobs, and nodes that have not reported"),
+    Subcommand::new("snapshot release", |_| with_site(|_, reach| block_on(restored_jobs::release(reach))))
+        .about("", "after a restore: release the jobs that it has held, except those whose result is lost"),
     Subcommand::new("snapshot resume", |it| {
-        with_site(|_, reach| block_on(snapshot_lists::resume(reach, it.value("why").unwrap_or_default())))
+        with_site(|_, reach| block_on(restored_jobs::resume(reach, it.value("why").unwrap_or_default())))
     })
     .about("", "after a restore: stop waiting for nodes that have not reported. A job may then run twice")
     .options(&[valued("why", "TEXT", "how you know that this is safe")])

@@ -68,6 +68,7 @@ impl Cluster {
         if ending.cause == EndCause::Preempted {
             self.forfeit_priority(sluid);
         }
+        self.hold_unreported_run(sluid, ending);
         if !ending.is_unknown && !ending.is_provisional {
             self.announce_end(sluid, ending);
         }

@@ -30,6 +30,7 @@ pub(crate) mod recovery;
 mod requeue;
 pub(crate) mod reserved_nodes;
 mod reserved_time;
+mod restore_hold;
 pub(crate) mod roll_up;
 mod shrink;
 mod signals;

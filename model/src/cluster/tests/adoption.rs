@@ -18,7 +18,7 @@ pub(super) fn restore(scene: &mut Scene) -> u64 {
     sluid
 }
 
-fn found(sluid: u64, job_id: u32, nodes: &str, cores: u8) -> NodeAttempt {
+pub(super) fn found(sluid: u64, job_id: u32, nodes: &str, cores: u8) -> NodeAttempt {
     NodeAttempt {
         sluid,
         attempt: 1,
@@ -35,7 +35,7 @@ fn found(sluid: u64, job_id: u32, nodes: &str, cores: u8) -> NodeAttempt {
     }
 }
 
-fn report(scene: &mut Scene, node: u32, attempts: Vec<NodeAttempt>) -> Outcome {
+pub(super) fn report(scene: &mut Scene, node: u32, attempts: Vec<NodeAttempt>) -> Outcome {
     let (epoch, kept) =
         (scene.cluster.nodes.get(node).unwrap().row.epoch, attempts.iter().map(|it| (it.sluid, it.attempt)));
     let report = AdoptAttempts { node, epoch, kept: kept.collect(), attempts, last: true, ..AdoptAttempts::default() };
@@ -48,7 +48,7 @@ fn nodes_of(scene: &Scene, sluid: u64) -> Vec<u32> {
     (0..4).filter(|node| scene.cluster.nodes.get(*node).unwrap().allocations.contains_key(&sluid)).collect()
 }
 
-fn result(scene: &Scene, sluid: u64) -> Option<Adoption> {
+pub(super) fn result(scene: &Scene, sluid: u64) -> Option<Adoption> {
     scene.cluster.adoptions.get(&sluid).map(|row| row.outcome())
 }
 

@@ -52,6 +52,7 @@ mod refusals;
 mod requests;
 mod resize;
 mod resources_level;
+mod restore_holds;
 mod slurm_habits;
 mod slurm_move;
 mod step_nodes;

@@ -112,7 +112,7 @@ fn after_a_recovery_time_proves_nothing_until_the_node_has_reported_its_witnesse
         address: "c:1".into(),
         client_address: "c:2".into(),
         store_id: vec![9; 16].into(),
-        files: None,
+        ..BeginGeneration::default()
     }));
     scene.lose(0);
     assert_eq!(scene.cluster.provable(), []);

@@ -164,7 +164,9 @@ impl Cluster {
             self.adopt_suspension(found);
         }
         self.adopt_steps(node, epoch, found);
-        if found.cause() != EndCause::None {
+        if found.cause() == EndCause::NodeFail && self.restore_holds_jobs() {
+            self.end_given_up_run(found);
+        } else if found.cause() != EndCause::None {
             let requeue =
                 found.cause() == EndCause::Requeued && self.jobs.get(sluid).is_some_and(|it| it.may_requeue());
             self.end_work(sluid, Ending { requeue, ..Ending::of(found.cause()) });
@@ -173,6 +175,18 @@ impl Cluster {
         if found.released {
             let _ = self.record_released(&RecordReleased { sluid, attempt, node, epoch, ..RecordReleased::default() });
         }
+    }
+
+    /// The node has killed the run, because it was frozen or its lease had ended. The job is held, and only one that
+    /// allows a requeue is released with the waiting jobs.
+    fn end_given_up_run(&mut self, found: &NodeAttempt) {
+        let Some((job, _)) = self.placed(found.sluid).filter(|(_, attempt)| !is_ending(attempt)) else { return };
+        if job.may_requeue() && !job.spec().cron {
+            let ending = Ending { requeue: true, is_unknown: true, ..Ending::of(EndCause::NodeFail) };
+            return self.end_work(found.sluid, ending);
+        }
+        self.adoptions.remove(&found.sluid, &mut self.changed);
+        self.end_without_result(row_of(found, Outcome::Vanished));
     }
 
     /// A job that the state has suspended stays so: the node is told to stop it again.

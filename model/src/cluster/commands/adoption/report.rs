@@ -6,6 +6,7 @@
 //! | the attempt, on this node | nothing | it ended after the snapshot, and its result is lost: held |
 //! | no job, a waiting one, or an older attempt | an attempt | adopted; if that is impossible, the node ends it |
 //! | a waiting job | a run that is over and forgotten | held; a crontab entry waits for its next time |
+//! | the job, with its script | an attempt that it has killed with its lease | held |
 
 use muster_proto::adoption::ADOPTED_AT_ONCE_MAX;
 use muster_proto::durable::adoption_row::Outcome;
@@ -31,6 +32,10 @@ impl Cluster {
             if let Err(why) = self.adopt_attempt(report.node, found) {
                 self.note_adoption(AdoptionRow { why: why.to_owned(), ..row_of(found, Outcome::Refused) });
                 self.hold_after_run(found.sluid, found.attempt);
+                // The job may have been released since another node gave this run up, and still executes here (P3).
+                if self.restore_holds_jobs() {
+                    self.hold_after_restore(found.sluid);
+                }
             }
         }
         for (sluid, attempt) in report.forgotten.iter().filter(|(sluid, _)| !report.kept.contains_key(sluid)) {

@@ -8,7 +8,7 @@ use crate::cluster::tables::cluster::Cluster;
 
 impl Cluster {
     /// `first_sluid`: the next sluid of the restored state. `restored_ms`: its time.
-    pub(crate) fn begin_adoption(&mut self, first_sluid: u64, restored_ms: u64) {
+    pub(crate) fn begin_adoption(&mut self, first_sluid: u64, restored_ms: u64, holds_jobs: bool) {
         // Nodes that owe the report of an earlier restore may still have jobs of the generation before it.
         let earlier = self.meta.adoption.filter(|_| self.nodes.iter().any(|node| node.row.unreported));
         while earlier.is_none()
@@ -17,7 +17,8 @@ impl Cluster {
             self.adoptions.remove(&sluid, &mut self.changed);
         }
         let first_sluid = earlier.map_or(first_sluid, |it| it.first_sluid);
-        self.meta.adoption = Some(Adoption { first_sluid, end_sluid: self.meta.next_sluid, restored_ms, waits: true });
+        let end_sluid = self.meta.next_sluid;
+        self.meta.adoption = Some(Adoption { first_sluid, end_sluid, restored_ms, waits: true, holds_jobs });
         let nodes = self.nodes.iter().filter(|node| !node.row.removed && node.row.base() != NodeBase::Future);
         for index in nodes.filter(|node| !node.row.external).map(|node| node.index()).collect::<Vec<_>>() {
             self.edit_node(index, |row| row.unreported = true);

@@ -4,6 +4,7 @@ use muster_dialect::errno;
 use muster_proto::durable::{ApplyConfig, BeginGeneration, Origin, ReplicaRow};
 
 use crate::cluster::command_result::{CommandResult, Refusal, done};
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 
@@ -42,7 +43,11 @@ impl Cluster {
         meta.next_replica = meta.next_replica.max(command.replica.saturating_add(1));
         let (first_sluid, restored_ms) = (meta.next_sluid, meta.cluster_ms);
         self.pass_over_ids(steps);
-        self.begin_adoption(first_sluid, restored_ms);
+        let holds_jobs = command.holds_jobs && self.has(Feature::RestoreHolds);
+        self.begin_adoption(first_sluid, restored_ms, holds_jobs);
+        if holds_jobs {
+            self.hold_waiting_jobs();
+        }
         self.forget_leases();
         self.events.push(Event::ScheduleAgain);
         Ok(done())
@@ -83,7 +88,7 @@ mod tests {
             address: "c:1".into(),
             client_address: "c:2".into(),
             store_id: vec![9; 16].into(),
-            files: None,
+            ..BeginGeneration::default()
         })
     }
 

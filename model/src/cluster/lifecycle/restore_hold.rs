@@ -1,0 +1,73 @@
+//! A restored state lacks the newest cancellations and holds. So its jobs wait for a person before they start or restart
+//! (docs/adr/0092).
+//!
+//! This is an administrator's ordinary hold, which the rows of every feature level can express. Its description tells it
+//! from other holds, and any later hold or release replaces that.
+
+use std::sync::Arc;
+
+use muster_dialect::state::JobState;
+use muster_proto::durable::{EndCause, HoldKind};
+
+use super::ending::Ending;
+use super::hold::hold_as;
+use crate::cluster::tables::changes::Changes;
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::Job;
+
+const DESCRIPTION: &str = "held after a restore";
+
+impl Cluster {
+    /// Changes the state of a snapshot before a new store begins with it. This is no part of apply, so it needs no
+    /// feature level. `changes` gets the changed rows.
+    pub fn hold_jobs_of_snapshot(&mut self, changes: &mut Changes) {
+        self.hold_waiting_jobs();
+        self.collect_changes(changes);
+    }
+
+    /// The jobs that nothing but a restore or a forced recovery has held. The release of a heterogeneous job reaches all
+    /// its components, so none of them may have another hold.
+    pub fn held_after_restore(&self) -> impl Iterator<Item = &Arc<Job>> {
+        let has_other_hold = |job: &Arc<Job>| job.is_held() && !has_hold_of_restore(job);
+        self.jobs.iter().filter(move |job| has_hold_of_restore(job) && !self.jobs.components(job).any(has_other_hold))
+    }
+
+    /// Whether the newest generation holds the jobs from before it.
+    pub(crate) fn restore_holds_jobs(&self) -> bool {
+        self.meta.adoption.is_some_and(|adoption| adoption.holds_jobs)
+    }
+
+    pub(crate) fn hold_waiting_jobs(&mut self) {
+        let sluids: Vec<u64> = self.jobs.iter().map(|job| job.sluid()).collect();
+        for sluid in sluids {
+            self.hold_after_restore(sluid);
+        }
+    }
+
+    /// Holds a job that has failed with a node, if one of its nodes has not reported since the restore.
+    pub(super) fn hold_unreported_run(&mut self, sluid: u64, ending: Ending) {
+        if !self.restore_holds_jobs() || ending.cause != EndCause::NodeFail {
+            return;
+        }
+        let Some((_, attempt)) = self.placed(sluid) else { return };
+        if attempt.nodes.iter().any(|part| self.nodes.get(part.node).is_some_and(|node| node.row.unreported)) {
+            self.hold_after_restore(sluid);
+        }
+    }
+
+    /// A job that is held already keeps its hold. A crontab entry continues, like the rest of the configuration.
+    pub(crate) fn hold_after_restore(&mut self, sluid: u64) {
+        let Some(job) = self.jobs.get(sluid) else { return };
+        if job.state() != JobState::Pending || job.is_held() || job.spec().cron {
+            return;
+        }
+        self.edit_job(sluid, |row| {
+            hold_as(row, HoldKind::Admin);
+            DESCRIPTION.clone_into(&mut row.reason_detail);
+        });
+    }
+}
+
+fn has_hold_of_restore(job: &Job) -> bool {
+    job.state() == JobState::Pending && job.row.hold() == HoldKind::Admin && job.row.reason_detail == DESCRIPTION
+}
