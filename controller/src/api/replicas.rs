@@ -56,6 +56,10 @@ impl Call<'_> {
                 // Its store may just have been emptied. An operator who continued with the next replica could lose the majority.
                 _ => waiting(format!("{name} has a vote, and does not answer")),
             },
+            // It first creates its store, which takes seconds on a busy disk. Its lag means nothing until then.
+            Some(_) if self.member.transport.silent_for(row.replica).is_none() => {
+                waiting(format!("{name} is admitted, and has not answered yet: it first creates its store"))
+            }
             Some(_) => {
                 let metrics = self.member.local.replica.metrics();
                 let matched = metrics.matched.iter().find(|(replica, _)| *replica == row.replica).map_or(0, |it| it.1);
