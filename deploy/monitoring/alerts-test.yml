@@ -5,17 +5,32 @@ rule_files: [alerts.yml]
 tests:
   - interval: 1m
     input_series:
+      - {series: 'up{cluster="all-down",job="muster",instance="c1"}', values: 1x5 0x40}
+      - {series: 'muster_raft_leads{cluster="all-down",instance="c1"}', values: 1x5 stale}
       - {series: 'up{cluster="main",job="muster",instance="c1"}', values: 1x5 0x40}
       - {series: 'muster_raft_leads{cluster="main",instance="c1"}', values: 1x5 stale}
+      - {series: 'up{cluster="unscraped",job="muster",instance="c1"}', values: 1x5 0x40}
+      - {series: 'muster_raft_leads{cluster="unscraped",instance="c1"}', values: 1x5 stale}
+      - {series: 'muster_leaderless_seconds{cluster="main",instance="c2"}', values: 0x5 60+60x40}
+      - {series: 'muster_lease_seconds{cluster="main",instance="c2",end="freeze_without_witnesses"}', values: 300x45}
+      - {series: 'muster_leaderless_seconds{cluster="unscraped",instance="c2"}', values: 0x45}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterNoLeader, exp_alerts: []}
       - eval_time: 40m
         alertname: MusterNoLeader
         exp_alerts:
+          - exp_labels: {cluster: all-down, severity: critical}
+            exp_annotations:
+              summary: >-
+                No leader answers: nothing can be changed. Running jobs continue, unless their node keeps a lease that it
+                cannot renew for LeaseSec (by default 300 s). See "Leases" in docs/operating/failed-nodes.md. Run "muster
+                status".
           - exp_labels: {cluster: main, severity: critical}
             exp_annotations:
               summary: >-
-                No controller leads. Jobs keep running, and none starts. Run "muster status".
+                No leader answers: nothing can be changed. Running jobs continue on each node that reaches most of its
+                witnesses. Any other node freezes its jobs 300 s after the last leader was lost. They continue when these
+                controllers have a majority again. A restore or a forced recovery ends them. Run "muster status".
   - interval: 1m
     input_series:
       - {series: 'up{cluster="main",job="muster",instance="c1"}', values: 1x5 0x40}
@@ -269,3 +284,188 @@ tests:
             exp_annotations:
               summary: >-
                 A job in gpu has waited for three days. "muster why JOBID" says why.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_peer_silent{cluster="main",controller="c1",peer="c2"}', values: 0x5 1x40}
+      - {series: 'muster_peer_silent{cluster="main",controller="c2",peer="c1"}', values: 0x45}
+      - {series: 'muster_peer_silent{cluster="main",controller="c1",peer="dead"}', values: 0x5 1x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterControllerLinkFails, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterControllerLinkFails
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, controller: c1, peer: c2}
+            exp_annotations:
+              summary: >-
+                Controller c1 does not reach c2 at muster_replica_port. This alone stops no running job. To do: check the
+                routes and firewalls between these hosts. "muster status" says whether another leader would help.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_relayed_requests_total{cluster="main",instance="c1",relay="c2"}', values: 0x5 1+1x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterCommandsAreRelayed, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterCommandsAreRelayed
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, instance: c1, relay: c2}
+            exp_annotations:
+              summary: >-
+                A host does not reach c1, and sends its commands through c2. This alone stops no running job. To do: check
+                the routes and firewalls between these hosts. "muster status" on a login host says whether it is that one.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_node_findings{cluster="main",kind="relayed",controller="c1",peer="c2",successor="c2"}', values: _x6 6x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterNodesAreRelayed, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterNodesAreRelayed
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, controller: c1, peer: c2, successor: c2}
+            exp_annotations:
+              summary: >-
+                The leading controller c1 hears 6 of the nodes only through c2. This alone stops no running job. More nodes
+                reach c2, so "muster replica transfer c2" helps. To do: check the routes and firewalls between these hosts.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_node_findings{cluster="main",kind="redirected",controller="c1",peer="c2",successor="c2"}', values: _x6 6x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterNodesMissTheLeader, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterNodesMissTheLeader
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: critical, controller: c1, peer: c2, successor: c2}
+            exp_annotations:
+              summary: >-
+                The leading controller c1 does not hear 6 of the nodes, whose calls reach c2. Their running jobs end when
+                SlurmdTimeout sets them DOWN. More nodes reach c2, so "muster replica transfer c2" helps. To do: check the
+                routes and firewalls between these hosts.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_node_findings{cluster="main",kind="all_silent",controller="c1",successor="c2"}', values: _x6 6x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterAllNodesAreSilent, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterAllNodesAreSilent
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: critical, controller: c1, successor: c2}
+            exp_annotations:
+              summary: >-
+                The leading controller c1 hears no node, and expects 6 of the nodes. Their running jobs end when
+                SlurmdTimeout sets them DOWN. More nodes reach c2, so "muster replica transfer c2" helps. To do: look for a
+                cause that all nodes share, such as their network or their power.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_node_findings{cluster="main",kind="timeout_stopped",controller="c1",successor="c2"}', values: _x6 6x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterSlurmdTimeoutStands, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterSlurmdTimeoutStands
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: critical, controller: c1, successor: c2}
+            exp_annotations:
+              summary: >-
+                The leading controller c1 hears no node, and expects 6 of the nodes. SlurmdTimeout stands still, so running
+                jobs continue unless their node's lease ends. More nodes reach c2, so "muster replica transfer c2" helps. To
+                do: look for a cause that all nodes share, such as their network or their power.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_node_findings{cluster="main",kind="port_unreached",controller="c1"}', values: _x6 6x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterNodePortsAreUnreached, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterNodePortsAreUnreached
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, controller: c1}
+            exp_annotations:
+              summary: >-
+                The leading controller c1 cannot call SlurmdPort of 6 of the nodes. This alone stops no running job. To do:
+                check the routes and firewalls between these hosts.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_node_findings{cluster="main",kind="fence_failed",controller="c1",peer="c2"}', values: _x6 6x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterFenceLinkFails, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterFenceLinkFails
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, controller: c1, peer: c2}
+            exp_annotations:
+              summary: >-
+                Controller c2 has failed to fence 6 of the nodes. The jobs there wait only while every controller fails. To
+                do: check the routes and firewalls between these hosts.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_node_findings{cluster="main",kind="frozen",controller="c1"}', values: _x6 6x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterJobsAreFrozen, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterJobsAreFrozen
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: critical, controller: c1}
+            exp_annotations:
+              summary: >-
+                The leading controller c1 has not renewed the lease of 6 of the nodes in time,
+                so jobs there may be frozen. They continue when it confirms them.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_leaderless_seconds{cluster="main",instance="c2"}', values: 0x5 60+60x40}
+      - {series: 'muster_lease_seconds{cluster="main",instance="c2",end="kill"}', values: 300x45}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterLeasesHaveEnded, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterLeasesHaveEnded
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: critical}
+            exp_annotations:
+              summary: >-
+                No leader has answered for longer than LeaseSec, so nodes may have frozen or killed their jobs. "muster
+                status" says which of the two.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_automation_paused{cluster="main",instance="c1"}', values: 0x5 1x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterAutomationIsPaused, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterAutomationIsPaused
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning}
+            exp_annotations:
+              summary: >-
+                Automatic actions are paused, so the jobs of a dead node wait. To end that, run: muster automation resume
+  - interval: 1m
+    input_series:
+      - {series: 'muster_automation_waiting{cluster="main",instance="c1",rule="fence"}', values: 0x5 1x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterAutomaticRuleWaits, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterAutomaticRuleWaits
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, rule: fence}
+            exp_annotations:
+              summary: >-
+                The rule fence has held an action back, and leaves the case to you. "muster status" says why.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_member{cluster="main",instance="c1"}', values: 1x5 0x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterControllerIsNotAdmitted, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterControllerIsNotAdmitted
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, instance: c1}
+            exp_annotations:
+              summary: >-
+                c1 waits to be admitted to the cluster. Its log has the reason.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_build{cluster="main",instance="c1",version="1"}', values: 1x400}
+      - {series: 'muster_build{cluster="main",instance="c2",version="2"}', values: 1x400}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterVersionsDiffer, exp_alerts: []}
+      - eval_time: 390m
+        alertname: MusterVersionsDiffer
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: info}
+            exp_annotations:
+              summary: >-
+                The versions of the controllers differ. Finish the upgrade: muster upgrade check

@@ -1,14 +1,29 @@
 # Alert rules for Prometheus. They expect the jobs and the label `cluster` of prometheus.yml.
+# A rule for a finding of "muster status" has the sentences of that command.
 groups:
   - name: muster
     rules:
+      # It is silent if a follower hears a leader that Prometheus does not reach.
       - alert: MusterNoLeader
-        expr: max by (cluster) (muster_raft_leads or 0 * up{job="muster"}) == 0
+        expr: >-
+          max by (cluster) (muster_raft_leads or 0 * up{job="muster"}) == 0
+          unless on (cluster) muster_leaderless_seconds < 10
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: >-
-            No controller leads. Jobs keep running, and none starts. Run "muster status".
+            No leader answers: nothing can be changed.
+            {{ with printf "muster_lease_seconds{cluster=%q}" $labels.cluster | query }}{{ with first . -}}
+            {{ if eq .Labels.end "none" }}Running jobs continue, however long the controllers are away.
+            {{- else if eq .Labels.end "kill" }}Each node kills its running jobs {{ .Value }} s after the last leader was
+            lost (ProofOfDeath=lease). They are requeued later.
+            {{- else if eq .Labels.end "kill_without_witnesses" }}Running jobs continue on each node that reaches most of
+            its witnesses. Any other node kills its jobs {{ .Value }} s after the last leader was lost. They are requeued
+            later. {{- else if eq .Labels.end "freeze_without_witnesses" }}Running jobs continue on each node that reaches
+            most of its witnesses. Any other node freezes its jobs {{ .Value }} s after the last leader was lost. They
+            continue when these controllers have a majority again. A restore or a forced recovery ends them.
+            {{- end }}{{ end }}{{ else }}Running jobs continue, unless their node keeps a lease that it cannot renew for
+            LeaseSec (by default 300 s). See "Leases" in docs/operating/failed-nodes.md.{{ end }} Run "muster status".
       - alert: MusterControllerDown
         expr: up{job="muster"} == 0
         for: 5m
@@ -145,3 +160,127 @@ groups:
         annotations:
           summary: >-
             A job in {{ $labels.partition }} has waited for three days. "muster why JOBID" says why.
+      # The peer runs: another controller hears it, or it serves its own metrics.
+      - alert: MusterControllerLinkFails
+        expr: >-
+          max by (cluster, controller, peer) (muster_peer_silent) == 1
+          and on (cluster, peer) (muster_peer_silent == 0
+          or label_replace(count by (cluster, controller) (muster_peer_silent), "peer", "$1", "controller", "(.*)"))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Controller {{ $labels.controller }} does not reach {{ $labels.peer }} at muster_replica_port. This alone stops
+            no running job. To do: check the routes and firewalls between these hosts. "muster status" says whether another
+            leader would help.
+      # A busy leader gets a few relayed requests too, so this waits for longer than its range.
+      - alert: MusterCommandsAreRelayed
+        expr: sum by (cluster, instance, relay) (rate(muster_relayed_requests_total[10m])) > 0
+        for: 20m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            A host does not reach {{ $labels.instance }}, and sends its commands through {{ $labels.relay }}. This alone
+            stops no running job. To do: check the routes and firewalls between these hosts. "muster status" on a login host
+            says whether it is that one.
+      - alert: MusterNodesAreRelayed
+        expr: max by (cluster, controller, peer, successor) (muster_node_findings{kind="relayed"})
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The leading controller {{ $labels.controller }} hears {{ $value }} of the nodes only through {{ $labels.peer }}.
+            This alone stops no running job.{{ if $labels.successor }} More nodes reach {{ $labels.successor }}, so "muster
+            replica transfer {{ $labels.successor }}" helps.{{ end }} To do: check the routes and firewalls between these
+            hosts.
+      - alert: MusterNodesMissTheLeader
+        expr: max by (cluster, controller, peer, successor) (muster_node_findings{kind="redirected"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The leading controller {{ $labels.controller }} does not hear {{ $value }} of the nodes, whose calls reach
+            {{ $labels.peer }}. Their running jobs end when SlurmdTimeout sets them DOWN.{{ if $labels.successor }} More
+            nodes reach {{ $labels.successor }}, so "muster replica transfer {{ $labels.successor }}" helps.{{ end }} To do:
+            check the routes and firewalls between these hosts.
+      - alert: MusterAllNodesAreSilent
+        expr: max by (cluster, controller, successor) (muster_node_findings{kind="all_silent"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The leading controller {{ $labels.controller }} hears no node, and expects {{ $value }} of the nodes. Their
+            running jobs end when SlurmdTimeout sets them DOWN.{{ if $labels.successor }} More nodes reach
+            {{ $labels.successor }}, so "muster replica transfer {{ $labels.successor }}" helps.{{ end }} To do: look for a
+            cause that all nodes share, such as their network or their power.
+      - alert: MusterSlurmdTimeoutStands
+        expr: max by (cluster, controller, successor) (muster_node_findings{kind="timeout_stopped"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The leading controller {{ $labels.controller }} hears no node, and expects {{ $value }} of the nodes.
+            SlurmdTimeout stands still, so running jobs continue unless their node's lease ends.{{ if $labels.successor }}
+            More nodes reach {{ $labels.successor }}, so "muster replica transfer {{ $labels.successor }}" helps.{{ end }}
+            To do: look for a cause that all nodes share, such as their network or their power.
+      - alert: MusterNodePortsAreUnreached
+        expr: max by (cluster, controller) (muster_node_findings{kind="port_unreached"})
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The leading controller {{ $labels.controller }} cannot call SlurmdPort of {{ $value }} of the nodes. This alone
+            stops no running job. To do: check the routes and firewalls between these hosts.
+      - alert: MusterFenceLinkFails
+        expr: max by (cluster, controller, peer) (muster_node_findings{kind="fence_failed"})
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Controller {{ $labels.peer }} has failed to fence {{ $value }} of the nodes. The jobs there wait only while
+            every controller fails. To do: check the routes and firewalls between these hosts.
+      - alert: MusterJobsAreFrozen
+        expr: max by (cluster, controller) (muster_node_findings{kind="frozen"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The leading controller {{ $labels.controller }} has not renewed the lease of {{ $value }} of the nodes in time,
+            so jobs there may be frozen. They continue when it confirms them.
+      # Without a leader, no node can report what it has frozen.
+      - alert: MusterLeasesHaveEnded
+        expr: >-
+          min by (cluster) (muster_leaderless_seconds) > max by (cluster) (muster_lease_seconds > 0)
+          unless on (cluster) muster_raft_leads == 1
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            No leader has answered for longer than LeaseSec, so nodes may have frozen or killed their jobs. "muster status"
+            says which of the two.
+      - alert: MusterAutomationIsPaused
+        expr: max by (cluster) (muster_automation_paused) == 1
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Automatic actions are paused, so the jobs of a dead node wait. To end that, run: muster automation resume
+      - alert: MusterAutomaticRuleWaits
+        expr: max by (cluster, rule) (muster_automation_waiting) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The rule {{ $labels.rule }} has held an action back, and leaves the case to you. "muster status" says why.
+      - alert: MusterControllerIsNotAdmitted
+        expr: muster_member == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} waits to be admitted to the cluster. Its log has the reason.
+      - alert: MusterVersionsDiffer
+        expr: count by (cluster) (count by (cluster, version) (muster_build)) > 1
+        for: 6h
+        labels: {severity: info}
+        annotations:
+          summary: >-
+            The versions of the controllers differ. Finish the upgrade: muster upgrade check

@@ -28,6 +28,7 @@ await 30 '*c\[1-3\]: votes*' findings
 make_leader c1
 refuse_connections 'ip daddr 127.0.0.3 tcp dport 6820'
 advised 'FAILED controllers c3: the leader sees it as unreachable' 'see its log, and open muster_replica_port'
+await 10 '*Controller c1 does not reach c3 at muster_replica_port*' muster status
 expect '' "$(findings | grep '^ok disks c[^n]*3')" "a claim about the disk of a silent controller"
 allow_connections
 await_cure

@@ -31,7 +31,8 @@ for page in '' $(sed -n 's/.*page: \([a-z-]*\)}}$/\/\1/p' "$files/prometheus.yml
 done
 
 # A family may have no sample, as that of certificates without TLS.
-sed -n 's/^# TYPE \(.*\) gauge$/\1/p; s/^\([a-z][a-z_]*\)[{ ].*/\1/p' all.txt | sort -u >served.txt
-grep -ohE '\b(muster|slurm)_[a-z_]+' "$files"/{alerts.yml,dashboard.json} | sort -u >named.txt
+sed -n 's/^# TYPE \(.*\) gauge$/\1/p; s/^# TYPE \(.*\) counter$/\1_total/p; s/^\([a-z][a-z_]*\)[{ ].*/\1/p' all.txt | sort -u >served.txt
+# The text of an alert also names a word of the configuration.
+grep -ohE '\b(muster|slurm)_[a-z_]+' "$files"/{alerts.yml,dashboard.json} | grep -vx muster_replica_port | sort -u >named.txt
 has_lines named.txt 30 || wrong "too few names: $(<named.txt)"
 expect '' "$(comm -23 named.txt served.txt)" "metrics that are not served"

@@ -143,11 +143,7 @@ impl Call<'_> {
             Body::ConfigVersions(request) => Reply::ConfigVersions(views::config_versions(member, caller, &request)?),
             Body::ReadScript(request) => Reply::Script(views::script(controller, member, caller, request)?),
             Body::Stats(request) => Reply::Stats(views::stats(controller, member, caller, &request).await?),
-            Body::ListReplicas(_) => {
-                let mut list = views::replicas(controller, member);
-                list.automation = views::automation(member, caller);
-                Reply::Replicas(list)
-            }
+            Body::ListReplicas(_) => Reply::Replicas(views::replicas_for(controller, member, caller)),
             Body::ListAdoptions(_) => Reply::Adoptions(views::adoptions(member, caller)?),
             Body::ListFences(request) => Reply::Fences(views::fences(member, caller, &request)?),
             Body::WhyJob(request) => {

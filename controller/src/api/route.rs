@@ -61,6 +61,8 @@ fn issue_token(controller: &ControllerContext, caller: &Caller) -> ApiResult {
 fn pong(controller: &ControllerContext) -> reply::Body {
     let member = controller.member();
     let cluster_id = member.as_ref().map(|member| member.local.identity.cluster_id.to_vec().into());
+    let peers = member.as_deref().map(crate::views::peer_answers).unwrap_or_default();
+    let named = |answered: bool| peers.iter().filter(|(_, it)| *it == answered).map(|(name, _)| name.clone()).collect();
     reply::Body::Pong(Pong {
         cluster_id: cluster_id.unwrap_or_default(),
         leader: member.as_ref().is_some_and(|member| member.leads()),
@@ -70,6 +72,8 @@ fn pong(controller: &ControllerContext) -> reply::Body {
         problems: controller.health.problems(),
         troubles: controller.health.troubles.list(),
         leases: member.as_deref().and_then(crate::views::lease_terms),
+        heard: named(true),
+        unheard: named(false),
     })
 }
 

@@ -82,6 +82,9 @@ impl ApiServer {
             add_one(&self.controller.counters.refused_busy);
             return Err(Refusal::busy("you have too many connections to this controller"));
         }
+        if let Some(relay) = peer.relay() {
+            self.controller.counters.add_relayed(relay);
+        }
         Ok((caller, ApiRequest { body, only_reads: reads, bytes, arrived }))
     }
 

@@ -9,7 +9,9 @@ use muster_proto::durable::ReplicaRow;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
-use crate::node_sessions::{ConfigHash, Greetings, HelloOrder, KeyTests, NodeHeartbeats, NodeSessions, Pace};
+use crate::node_sessions::{
+    ConfigHash, Greetings, HelloOrder, KeyTests, NodeHeartbeats, NodeSessions, Pace, Redirects,
+};
 use crate::propose::Proposer;
 use crate::raft_peers::{PeerAddress, PeerHealth, PeerTransport};
 use crate::request::{Caller, Visibility};
@@ -36,6 +38,7 @@ pub(crate) struct ReplicaContext {
     pace: Pace,
     pub(crate) sessions: NodeSessions,
     pub(crate) heartbeats: NodeHeartbeats,
+    pub(crate) redirects: Redirects,
     pub(crate) key_tests: KeyTests,
     pub(crate) config_hash: ConfigHash,
     pub(crate) transport: Arc<PeerTransport>,
@@ -62,6 +65,7 @@ impl ReplicaContext {
             pace: Pace::default(),
             sessions: NodeSessions::default(),
             heartbeats: NodeHeartbeats::default(),
+            redirects: Redirects::default(),
             key_tests: KeyTests::default(),
             config_hash: ConfigHash::default(),
             transport,

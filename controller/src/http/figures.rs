@@ -9,6 +9,7 @@ use muster_proto::durable;
 use muster_proto::wire::{Need, RpcStat};
 use muster_raft_store::{Metrics, Times};
 
+use super::findings::Findings;
 use super::privacy;
 use crate::context::ControllerContext;
 use crate::context::ReplicaContext;
@@ -82,6 +83,7 @@ pub(super) struct MemberFigures {
     pub(super) pending: usize,
     pub(super) active: usize,
     pub(super) leases: LeaseFigures,
+    pub(super) findings: Findings,
     pub(super) counters: durable::Counters,
     /// By the number of the `FaultKind`.
     pub(super) lost_node_ms: std::collections::BTreeMap<i32, u64>,
@@ -106,7 +108,7 @@ impl Figures {
         let counters = &controller.counters;
         let now = |counter: &AtomicU64| counter.load(Ordering::Relaxed);
         Self {
-            member: controller.member().map(|member| MemberFigures::take(&member)),
+            member: controller.member().map(|member| MemberFigures::take(controller, &member)),
             failed: controller.failure().borrow().is_some(),
             problems: problems(controller),
             troubles: troubles(controller),
@@ -189,7 +191,7 @@ fn whole_ms(duration: Duration) -> u64 {
 }
 
 impl MemberFigures {
-    fn take(member: &ReplicaContext) -> Self {
+    fn take(controller: &ControllerContext, member: &ReplicaContext) -> Self {
         let local = &member.local;
         let raft = local.replica.metrics();
         let leads = member.leads();
@@ -226,6 +228,7 @@ impl MemberFigures {
             pending,
             active,
             leases: LeaseFigures::take(member, leads),
+            findings: Findings::take(controller, member),
             counters: meta.counters.unwrap_or_default(),
             lost_node_ms: meta.lost_node_ms.clone(),
             feed: meta.feed.unwrap_or_default(),

@@ -12,10 +12,12 @@
 
 mod coalescing;
 mod figures;
+mod findings;
 mod health;
 mod page;
 mod pages;
 mod privacy;
 mod site;
+mod writer;
 
 pub(crate) use pages::{HealthPages, add_pages};

@@ -2,13 +2,14 @@
 
 use std::fmt::Error;
 
-use muster_raft_store::{DURATION_BUCKETS_US, Role, Times};
+use muster_raft_store::Role;
 use prometheus_client::collector::Collector;
-use prometheus_client::encoding::{DescriptorEncoder, NoLabelSet, text};
+use prometheus_client::encoding::{DescriptorEncoder, text};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
 
 use super::figures::{Figures, LeaseFigures, MemberFigures};
+use super::writer::{Page, seconds};
 
 pub(super) const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
 
@@ -32,6 +33,7 @@ impl Collector for Figures {
                 of_raft(member, &mut page)?;
                 of_store(member, &mut page)?;
                 of_leases(&member.leases, &mut page)?;
+                member.findings.write(&mut page)?;
                 of_cluster(member, &mut page)
             }
         }
@@ -258,57 +260,6 @@ fn of_cluster(member: &MemberFigures, page: &mut Page) -> Result<(), Error> {
     page.counter("muster_fence_calls_failed", "Calls of fence agents that failed.", counters.fence_calls_failed)?;
     let held_back = "Fences that waited for MaxFences or for a quorum of controllers.";
     page.counter("muster_fences_held_back", held_back, counters.fences_held_back)
-}
-
-/// Writes the page: one method for each type of metric.
-struct Page<'a>(DescriptorEncoder<'a>);
-
-impl Page<'_> {
-    fn gauge(&mut self, name: &str, help: &str, value: f64) -> Result<(), Error> {
-        self.0.encode_descriptor(name, help, None, MetricType::Gauge)?.encode_gauge(&value)
-    }
-
-    fn gauge_if_known(&mut self, name: &str, help: &str, value: Option<f64>) -> Result<(), Error> {
-        let mut metric = self.0.encode_descriptor(name, help, None, MetricType::Gauge)?;
-        value.map_or(Ok(()), |value| metric.encode_gauge(&value))
-    }
-
-    fn counter(&mut self, name: &str, help: &str, value: u64) -> Result<(), Error> {
-        let mut metric = self.0.encode_descriptor(name, help, None, MetricType::Counter)?;
-        metric.encode_counter::<NoLabelSet, _, u64>(&value, None)
-    }
-
-    /// Rows of (label, its value, number).
-    fn labelled(
-        &mut self,
-        name: &str,
-        help: &str,
-        of_type: MetricType,
-        rows: &[(&str, String, f64)],
-    ) -> Result<(), Error> {
-        let counts = matches!(of_type, MetricType::Counter);
-        let mut metric = self.0.encode_descriptor(name, help, None, of_type)?;
-        for (label, value, number) in rows {
-            let labels = [(*label, value.as_str())];
-            let mut one = metric.encode_family(&labels)?;
-            match counts {
-                true => one.encode_counter::<NoLabelSet, _, u64>(number, None)?,
-                false => one.encode_gauge(number)?,
-            }
-        }
-        Ok(())
-    }
-
-    fn histogram(&mut self, name: &str, help: &str, times: &Times) -> Result<(), Error> {
-        let bounds = DURATION_BUCKETS_US.iter().map(|us| seconds(*us)).chain([f64::INFINITY]);
-        let buckets: Vec<(f64, u64)> = bounds.zip(times.buckets.iter().copied()).collect();
-        let mut metric = self.0.encode_descriptor(name, help, None, MetricType::Histogram)?;
-        metric.encode_histogram::<NoLabelSet>(seconds(times.total_us), times.count, &buckets, None)
-    }
-}
-
-fn seconds(us: u64) -> f64 {
-    us as f64 / 1e6
 }
 
 fn seconds_of_ms(ms: u64) -> f64 {

@@ -34,6 +34,7 @@ pub(crate) struct NodeHeartbeat {
     pub(crate) certificates_end_s: u64,
     /// The version of the cluster's `Trust` that it uses.
     pub(crate) trust_version: u64,
+    pub(crate) has_frozen_jobs: bool,
 }
 
 impl NodeHeartbeat {
@@ -46,6 +47,7 @@ impl NodeHeartbeat {
             clock: None,
             certificates_end_s: 0,
             trust_version: 0,
+            has_frozen_jobs: false,
         }
     }
 
@@ -148,6 +150,7 @@ impl NodeHeartbeats {
             clock,
             certificates_end_s,
             trust_version: heartbeat.trust_version,
+            has_frozen_jobs: !heartbeat.frozen.is_empty(),
         };
         let mut all = self.lock();
         all.nodes.insert(node, heartbeat);

@@ -13,6 +13,7 @@ mod key_tests;
 mod outbound;
 mod pace;
 mod quiet_times;
+mod redirects;
 mod refusal;
 mod sessions;
 
@@ -25,5 +26,6 @@ pub(crate) use interval::heartbeat_ms;
 pub(crate) use key_tests::KeyTests;
 pub(crate) use outbound::{Outbound, message};
 pub(crate) use pace::Pace;
+pub(crate) use redirects::Redirects;
 pub(crate) use refusal::drain_refused;
 pub(crate) use sessions::{NodeLink, NodeSessions};

@@ -34,6 +34,8 @@ pub(crate) struct NodeLink {
     /// The node's last answer about its own files.
     host_config: Arc<watch::Sender<HostConfig>>,
     node: u32,
+    /// The controller that passes the session on. `None`: it is direct.
+    relay: Option<String>,
     knocks: Knocks,
     outbound: Outbound,
     ended: Arc<watch::Sender<bool>>,
@@ -140,6 +142,7 @@ impl NodeSessions {
             config_version,
             host_config,
             node,
+            relay: None,
             knocks: self.knocks.clone(),
             outbound,
             ended,
@@ -150,6 +153,20 @@ impl NodeSessions {
         drop(open);
         self.arrived.notify_one();
         (number, end)
+    }
+
+    /// Session `number` of `node` comes through the controller `relay`.
+    pub(crate) fn set_relay(&self, node: u32, number: u64, relay: &str) {
+        let mut open = self.sessions.lock().expect("no holder of this lock panics");
+        if let Some(link) = open.links.get_mut(&node).filter(|link| link.number == number) {
+            link.relay = Some(relay.to_owned());
+        }
+    }
+
+    /// The relay of each node whose session has one.
+    pub(crate) fn relays(&self) -> BTreeMap<u32, String> {
+        let open = self.sessions.lock().expect("no holder of this lock panics");
+        open.links.iter().filter_map(|(node, link)| Some((*node, link.relay.clone()?))).collect()
     }
 
     /// Nodes whose session was opened since the last call.

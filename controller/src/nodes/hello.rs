@@ -41,7 +41,7 @@ pub(super) async fn register(
     let mut first = next_frame(up).await?;
     if let from_node::Body::Resume(hello) = first {
         let member = controller.member().ok_or_else(any_controller)?;
-        let term = leading_term(&member).await?;
+        let term = leading_term(&member).await.inspect_err(|_| note_redirect(&member, &claimed_name(&hello)))?;
         let say = async |body| outbound.send(message(body)).await.map_err(|_| any_controller());
         let challenge = controller.platform.random.id();
         say(NodeMessage::Challenge(challenge.to_vec().into())).await?;
@@ -58,10 +58,10 @@ pub(super) async fn register(
         first = next_frame(up).await?;
     }
     let from_node::Body::Hello(signed) = first else { return Err(refused("the first frame is not a Hello", true)) };
-    *claimed = claimed_name(&signed);
+    *claimed = claimed_name(&signed.request);
     // Checked first: a controller that does not lead must not use up the credential, which is valid only once.
     let member = controller.member().ok_or_else(any_controller)?;
-    let term = leading_term(&member).await?;
+    let term = leading_term(&member).await.inspect_err(|_| note_redirect(&member, claimed))?;
     // A node sends nothing more before it is registered, so anything else in its stream is the end.
     let _place = member.greetings.admit(up.message()).await.ok_or_else(any_controller)?;
     let mut hello = authenticate(controller, peer, &signed).await?;
@@ -99,6 +99,12 @@ pub(super) async fn register(
     welcome(controller, &member, &hello, term).ok_or_else(|| refused("the node is not in the configuration", false))
 }
 
+fn note_redirect(member: &ReplicaContext, name: &str) {
+    if let Some(node) = member.local.read(|cluster| cluster.nodes.by_name(name).map(|node| node.index())) {
+        member.redirects.add(node);
+    }
+}
+
 /// A daemon must not create its node again, however long ago that was deleted. After a restore it may have to.
 fn check_not_deleted(member: &ReplicaContext, hello: &Hello) -> Result<(), NodeMessage> {
     let was_registered = hello.registered_generation == Some(member.local.identity.generation);
@@ -113,8 +119,8 @@ async fn next_frame(up: &mut Streaming<FromNode>) -> Result<from_node::Body, Nod
     frame.body.ok_or_else(|| refused("the first frame is not a Hello", true))
 }
 
-fn claimed_name(signed: &Signed) -> String {
-    let hello = Hello::decode(&signed.request[..]).unwrap_or_default();
+fn claimed_name(encoded_hello: &[u8]) -> String {
+    let hello = Hello::decode(encoded_hello).unwrap_or_default();
     let name = hello.registration.map(|registration| registration.name).unwrap_or_default();
     name.chars().filter(|letter| letter.is_ascii_graphic()).take(CLAIMED_CHARS_MAX).collect()
 }

@@ -69,6 +69,9 @@ async fn run(controller: Arc<ControllerContext>, peer: Peer, mut up: Streaming<F
         registered_node.feature_level,
         outbound.clone(),
     );
+    if let Some(relay) = peer.relay() {
+        member.sessions.set_relay(node, number, relay);
+    }
     tracing::info!(node = registered_node.name, epoch = registered_node.epoch, "a node opened its session");
     let (waiting, renewals) = (FuturesOrdered::new(), Renewals::default());
     let last_message = Session {

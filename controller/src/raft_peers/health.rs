@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use futures::future::join_all;
-use muster_proto::wire::Problem;
+use muster_proto::wire::{HealthReport, Problem};
 use muster_raft_store::Peer;
 use tokio::time::Instant;
 
@@ -17,16 +17,41 @@ use super::transport::PeerTransport;
 /// Older reports do not count.
 const FRESH: Duration = Duration::from_secs(5);
 
-/// By replica id, with the time of the report.
+/// See the module.
 #[derive(Debug, Default)]
-pub(crate) struct PeerHealth(Mutex<BTreeMap<u64, (Instant, Vec<Problem>)>>);
+pub(crate) struct PeerHealth(Mutex<Reports>);
+
+/// By replica id.
+#[derive(Debug, Default)]
+struct Reports {
+    /// The last report, with its time.
+    last: BTreeMap<u64, (Instant, HealthReport)>,
+    /// Whether the last question was answered.
+    answered: BTreeMap<u64, bool>,
+}
 
 impl PeerHealth {
     /// The last report of `replica`. `None`: there is no recent one.
     pub(crate) fn problems(&self, replica: u64) -> Option<Vec<Problem>> {
         let reports = self.reports();
-        let (at, problems) = reports.get(&replica)?;
-        (at.elapsed() <= FRESH).then(|| problems.clone())
+        let (at, report) = reports.last.get(&replica)?;
+        (at.elapsed() <= FRESH).then(|| report.problems.clone())
+    }
+
+    /// For each replica that was asked, whether it has answered the last question.
+    pub(crate) fn answered(&self) -> BTreeMap<u64, bool> {
+        self.reports().answered.clone()
+    }
+
+    /// The nodes that other replicas have recently sent to the leader, as (replica, node, how long ago).
+    pub(crate) fn redirected_nodes(&self) -> Vec<(u64, u32, Duration)> {
+        let mut redirected = Vec::new();
+        for (replica, (at, report)) in self.reports().last.iter().filter(|(_, (at, _))| at.elapsed() <= FRESH) {
+            for (node, ago_ms) in &report.redirected_ms {
+                redirected.push((*replica, *node, at.elapsed().saturating_add(Duration::from_millis(*ago_ms))));
+            }
+        }
+        redirected
     }
 
     /// Asks `peers`, keeps their answers, and drops the reports of all other replicas. Returns how far their clocks are
@@ -34,14 +59,19 @@ impl PeerHealth {
     pub(crate) async fn refresh(&self, transport: &PeerTransport, peers: &[Peer]) -> Vec<i64> {
         let answers = join_all(peers.iter().map(|peer| transport.health(peer))).await;
         let clocks = answers.iter().flatten().filter_map(|(_, ahead_ms)| *ahead_ms).collect();
-        let answered = peers.iter().zip(answers).filter_map(|(peer, answer)| Some((peer.replica, answer?.0)));
         let mut reports = self.reports();
-        reports.retain(|replica, _| peers.iter().any(|peer| peer.replica == *replica));
-        reports.extend(answered.map(|(replica, problems)| (replica, (Instant::now(), problems))));
+        reports.last.retain(|replica, _| peers.iter().any(|peer| peer.replica == *replica));
+        reports.answered.clear();
+        for (peer, answer) in peers.iter().zip(answers) {
+            reports.answered.insert(peer.replica, answer.is_some());
+            if let Some((report, _)) = answer {
+                reports.last.insert(peer.replica, (Instant::now(), report));
+            }
+        }
         clocks
     }
 
-    fn reports(&self) -> MutexGuard<'_, BTreeMap<u64, (Instant, Vec<Problem>)>> {
+    fn reports(&self) -> MutexGuard<'_, Reports> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -14,7 +14,7 @@ use muster_channel::tls::ExpectedPeer;
 use muster_channel::{Credentials, Platform, dial, seal};
 use muster_proto::durable::ReplicaRow;
 use muster_proto::wire::replica_client::ReplicaClient;
-use muster_proto::wire::{Claim, HealthReport, OpenReplica, Problem, RaftFrame, Signed};
+use muster_proto::wire::{Claim, HealthReport, OpenReplica, RaftFrame, Signed};
 use muster_raft_store::{Identity, Peer, Unreachable};
 use prost::Message;
 use tokio::runtime::Handle;
@@ -91,10 +91,11 @@ impl PeerTransport {
         frame::wall_ms(&body)
     }
 
-    /// The problems that a peer reports, if it answers, and how far its clock is ahead of this host's, if that is known.
-    pub(crate) async fn health(&self, peer: &Peer) -> Option<(Vec<Problem>, Option<i64>)> {
-        let HealthReport { problems, wall_ms, .. } = self.health_report(peer).await?;
-        Some((problems, wall_ms.checked_signed_diff((self.platform.wall_ms)()).filter(|_| wall_ms != 0)))
+    /// The report of a peer, if it answers, and how far its clock is ahead of this host's, if that is known.
+    pub(crate) async fn health(&self, peer: &Peer) -> Option<(HealthReport, Option<i64>)> {
+        let report = self.health_report(peer).await?;
+        let ahead_ms = report.wall_ms.checked_signed_diff((self.platform.wall_ms)()).filter(|_| report.wall_ms != 0);
+        Some((report, ahead_ms))
     }
 
     /// `None`: the peer does not answer.

@@ -91,7 +91,8 @@ impl RaftServer {
         if frame.kind == frame::HEALTH {
             let (problems, wall_ms) = (self.controller.health.problems(), (self.controller.platform.wall_ms)());
             let is_state_unconfirmed = self.controller.health.state_check.status() != StateStatus::Current;
-            return Ok(HealthReport { problems, wall_ms, is_state_unconfirmed }.encode_to_vec().into());
+            let redirected_ms = member.redirects.recent_ms();
+            return Ok(HealthReport { problems, wall_ms, is_state_unconfirmed, redirected_ms }.encode_to_vec().into());
         }
         let kind = RaftKind::from_number(frame.kind).ok_or_else(|| refused("a frame of an unknown kind"))?;
         member.local.replica.handle(frame.from, kind, frame.body).await.map_err(|why| refused(&why))

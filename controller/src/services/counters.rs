@@ -23,6 +23,8 @@ pub(crate) struct Counters {
     /// By kind, never reset: a Prometheus counter may only grow.
     ever: Mutex<BTreeMap<Kind, Count>>,
     since_ms: AtomicU64,
+    /// Requests that another controller has relayed, by its name.
+    relayed: Mutex<BTreeMap<String, u64>>,
     /// Credentials that were refused.
     pub(crate) refused_credentials: AtomicU64,
     /// Those of them that were tokens for which there is no key.
@@ -94,6 +96,14 @@ pub(crate) fn add_one(counter: &AtomicU64) {
 }
 
 impl Counters {
+    pub(crate) fn add_relayed(&self, relay: &str) {
+        *self.relayed.lock().expect("no holder of this lock panics").entry(relay.to_owned()).or_default() += 1;
+    }
+
+    pub(crate) fn relayed(&self) -> BTreeMap<String, u64> {
+        self.relayed.lock().expect("no holder of this lock panics").clone()
+    }
+
     pub(crate) fn add(&self, kind: Kind, uid: u32, took: Duration) {
         locked(&self.kinds).entry(kind).or_default().add(took);
         locked(&self.ever).entry(kind).or_default().add(took);

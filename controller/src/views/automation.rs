@@ -1,23 +1,33 @@
 //! What `muster status` says about automatic actions, and about running jobs while there is no leader.
 
+use std::time::Duration;
+
 use muster_dialect::conf::Proof;
-use muster_model::cluster::Feature;
-use muster_proto::durable::AutomationRow;
-use muster_proto::wire::LeaseTerms;
+use muster_model::cluster::{Cluster, Feature};
+use muster_proto::durable::NodeBase;
+use muster_proto::wire::{LeaseTerms, ReplicaList};
 
 use crate::context::ReplicaContext;
-use crate::request::Caller;
 
-/// Decisions name jobs and nodes, so `PrivateData` hides them.
-pub(crate) fn automation(member: &ReplicaContext, caller: &Caller) -> Option<Box<AutomationRow>> {
-    if !member.local.read(|cluster| cluster.has(Feature::AutomaticActions)) {
-        return None;
+/// Adds the decisions, and what has become of their nodes.
+pub(super) fn add_automation(list: &mut ReplicaList, member: &ReplicaContext, cluster: &Cluster) {
+    if !cluster.has(Feature::AutomaticActions) {
+        return;
     }
-    let mut row = member.local.read(|cluster| cluster.automation().clone());
-    if member.visibility(caller, "jobs,nodes").viewer().is_some() {
-        row.decisions.clear();
+    let row = cluster.automation();
+    for node in row.decisions.iter().filter_map(|decision| cluster.nodes.by_name(&decision.suspicion.node)) {
+        // A rule can judge a silent node long before it is marked as not responding.
+        let about_it = row.decisions.iter().filter(|decision| decision.suspicion.node == node.name());
+        let age = Duration::from_millis(list.now_ms.saturating_sub(about_it.map(|it| it.at_ms).max().unwrap_or(0)));
+        let was_heard_since =
+            member.heartbeats.silence(node.index()).is_some_and(|(was_heard, silence)| was_heard && silence < age);
+        if node.row.base() == NodeBase::Down {
+            list.down_nodes.push(node.name().to_owned());
+        } else if was_heard_since {
+            list.returned_nodes.push(node.name().to_owned());
+        }
     }
-    Some(Box::new(row))
+    list.automation = Some(Box::new(row.clone()));
 }
 
 pub(crate) fn lease_terms(member: &ReplicaContext) -> Option<LeaseTerms> {

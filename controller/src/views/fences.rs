@@ -29,6 +29,9 @@ pub(crate) fn fences(member: &ReplicaContext, caller: &Caller, request: &ListFen
                 proof => proof.shown().to_owned(),
             },
             has_watchdog: conf.is_some_and(|conf| conf.watchdog.is_some()),
+            fences_all: conf.is_some_and(|conf| {
+                conf.auto && !conf.devices.is_empty() && leased.iter().all(|node| !conf.levels(node.name()).is_empty())
+            }),
             leased: folded(&leased),
             unleased: folded(&unleased),
             witnesses: witnesses_of_lost(cluster),

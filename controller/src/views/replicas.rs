@@ -1,11 +1,43 @@
 //! The replicas, as this one sees them. Only the leader knows which of them answer, and how far their logs match.
 
 use muster_proto::durable::ReplicaRow;
-use muster_proto::wire::{ReplicaInfo, ReplicaList};
+use muster_proto::wire::{Need, ReplicaInfo, ReplicaList};
 use muster_raft_store::{MemberState, Metrics};
 
+use super::automation::add_automation;
+use super::node_findings::node_findings;
 use crate::context::{AdminHosts, ControllerContext, ReplicaContext};
+use crate::request::Caller;
 use crate::services::health::StateStatus;
+
+/// The list without the jobs and nodes that `PrivateData` hides from `caller`.
+pub(crate) fn replicas_for(controller: &ControllerContext, member: &ReplicaContext, caller: &Caller) -> ReplicaList {
+    let mut list = replicas(controller, member);
+    if member.visibility(caller, "jobs,nodes").viewer().is_some() {
+        if let Some(row) = &mut list.automation {
+            row.decisions.clear();
+        }
+        list.down_nodes.clear();
+        list.returned_nodes.clear();
+    }
+    if member.visibility(caller, "nodes").viewer().is_some() {
+        list.node_findings.iter_mut().for_each(|finding| finding.nodes.clear());
+    }
+    list
+}
+
+/// The other controllers by name, and whether each has answered the last health check. One whose workers hang is left out: it
+/// answers only here, and no link is at fault.
+pub(crate) fn peer_answers(member: &ReplicaContext) -> Vec<(String, bool)> {
+    let mut answers = Vec::new();
+    for (replica, has_answered) in member.peer_health.answered() {
+        let problems = member.peer_health.problems(replica).unwrap_or_default();
+        if !problems.iter().any(|problem| problem.need() == Need::Workers) {
+            answers.push((member.name_of(replica), has_answered));
+        }
+    }
+    answers
+}
 
 pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) -> ReplicaList {
     let local = &member.local;
@@ -19,7 +51,7 @@ pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) 
     }
     let metrics = local.replica.metrics();
     let members = local.replica.members();
-    ReplicaList {
+    let mut list = ReplicaList {
         replicas: rows.iter().map(|row| info(controller, member, row, &members, &metrics)).collect(),
         term: metrics.term,
         cluster: meta.cluster_name,
@@ -29,9 +61,12 @@ pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) 
         commit_index: metrics.committed_index,
         time_ahead_s: member.proposer.time_ahead_s(),
         lacks_admin_hosts: AdminHosts::of(controller, member) == AdminHosts::Undecided,
-        automation: None,
         now_ms: member.now_ms(),
-    }
+        node_findings: node_findings(controller, member),
+        ..ReplicaList::default()
+    };
+    local.read(|cluster| add_automation(&mut list, member, cluster));
+    list
 }
 
 fn info(

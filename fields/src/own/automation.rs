@@ -6,6 +6,9 @@ use muster_proto::durable::{AutomaticRule, AutomationRow, Decision, Restraint, S
 use muster_proto::wire::ReplicaList;
 use serde::Serialize;
 
+use super::alerts::Alert;
+use super::remarks::Remark;
+
 /// A decision is shown for so long, ms. An action that is still held back has a new record by then.
 const RECENT_MS: u64 = Decision::REPEATED_AFTER_MS + 60_000;
 /// Decisions in `muster status`. `muster automation status` has the others.
@@ -65,19 +68,46 @@ impl Automation {
 }
 
 /// The lines for `muster status`. There are none while all rules are enforced and none has found anything.
-pub fn remarks(list: &ReplicaList) -> Vec<String> {
+pub(super) fn remarks(list: &ReplicaList) -> Vec<Remark> {
     let Some(row) = list.automation.as_deref() else { return Vec::new() };
     let mut lines = Vec::new();
-    lines.extend(pause(row, list.now_ms).map(|pause| format!("{pause}. To end that, run: muster automation resume")));
-    lines.extend(reporting_rules(row).map(|rules| format!("These rules only report what they would do: {rules}.")));
-    let recent: Vec<&Decision> = recent(row, list.now_ms).collect();
-    for decision in &recent[recent.len().saturating_sub(REMARKED_MAX)..] {
-        lines.push(format!("{} s ago: {}.", list.now_ms.saturating_sub(decision.at_ms) / 1_000, sentence(decision)));
+    if let Some(pause) = pause(row, list.now_ms) {
+        let text = format!("{pause}. To end that, run: muster automation resume");
+        lines.push(Remark::finding(Alert::AutomationIsPaused, text));
     }
-    if recent.len() > REMARKED_MAX {
-        lines.push("For further automatic actions, run: muster automation status".to_owned());
+    if let Some(rules) = reporting_rules(row) {
+        lines.push(Remark::note(format!("These rules only report what they would do: {rules}.")));
+    }
+    let current: Vec<&Decision> = current(list).collect();
+    lines.extend(current[current.len().saturating_sub(REMARKED_MAX)..].iter().map(|decision| remark(list, decision)));
+    if current.len() > REMARKED_MAX {
+        lines.push(Remark::note("For further automatic actions, run: muster automation status".to_owned()));
     }
     lines
+}
+
+fn remark(list: &ReplicaList, decision: &Decision) -> Remark {
+    let mut text = format!("{} s ago: {}.", list.now_ms.saturating_sub(decision.at_ms) / 1_000, sentence(decision));
+    if is_about_silence(decision) && list.down_nodes.contains(&decision.suspicion.node) {
+        text += " It is DOWN now.";
+    }
+    if waits(decision) { Remark::finding(Alert::AutomaticRuleWaits, text) } else { Remark::note(text) }
+}
+
+/// Whether the rule holds its action back by itself, so that a person has to judge the case.
+pub fn waits(decision: &Decision) -> bool {
+    !matches!(decision.restraint(), Restraint::None | Restraint::Paused | Restraint::ReportOnly)
+}
+
+/// The recent decisions, without those about the silence of a node that is back.
+pub fn current(list: &ReplicaList) -> impl Iterator<Item = &Decision> {
+    let decisions = list.automation.iter().flat_map(|row| &row.decisions);
+    let recent = decisions.filter(|decision| list.now_ms.saturating_sub(decision.at_ms) < RECENT_MS);
+    recent.filter(|decision| !(is_about_silence(decision) && list.returned_nodes.contains(&decision.suspicion.node)))
+}
+
+fn is_about_silence(decision: &Decision) -> bool {
+    matches!(decision.suspicion.rule(), AutomaticRule::EarlyLoss | AutomaticRule::TimeoutLoss | AutomaticRule::Fence)
 }
 
 /// Who has paused the rules, when and why. `None`: they are not paused.
@@ -93,10 +123,6 @@ pub fn pause(row: &AutomationRow, now_ms: u64) -> Option<String> {
 pub(super) fn reporting_rules(row: &AutomationRow) -> Option<String> {
     let words: Vec<&str> = row.report_only().map(AutomaticRule::word).collect();
     if words.is_empty() { None } else { Some(words.join(", ")) }
-}
-
-pub(super) fn recent(row: &AutomationRow, now_ms: u64) -> impl Iterator<Item = &Decision> {
-    row.decisions.iter().filter(move |decision| now_ms.saturating_sub(decision.at_ms) < RECENT_MS)
 }
 
 /// The action with its evidence, and why it was held back: `n3 was not fenced (silent for 15 s), because …`.
@@ -176,5 +202,29 @@ fn action(rule: AutomaticRule) -> &'static str {
         AutomaticRule::Inactive => "ends a job whose salloc or srun is lost, for InactiveLimit",
         AutomaticRule::ClosedPort => "drains a node whose SlurmdPort cannot be reached",
         AutomaticRule::Unspecified => "",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_loss_is_told_with_the_present_state_of_its_node_and_not_after_its_return() {
+        let decision = |rule, node: &str| Decision { suspicion: Suspicion::of_node(rule, node), ..Decision::default() };
+        let mut decisions = ["n1", "n2"].map(|node| decision(AutomaticRule::TimeoutLoss, node)).to_vec();
+        decisions.push(decision(AutomaticRule::SuspectNodes, "n1"));
+        let list = ReplicaList {
+            automation: Some(Box::new(AutomationRow { decisions, ..AutomationRow::default() })),
+            returned_nodes: vec!["n1".into()],
+            down_nodes: vec!["n2".into()],
+            now_ms: 40_000,
+            ..ReplicaList::default()
+        };
+        let told: Vec<String> = remarks(&list).into_iter().map(|remark| remark.text).collect();
+        assert_eq!(
+            told,
+            ["40 s ago: n2 was set DOWN (silent for 0 s). It is DOWN now.", "40 s ago: n1 was drained (jobs )."]
+        );
     }
 }

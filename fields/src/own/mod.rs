@@ -4,6 +4,7 @@
 
 mod account_tree;
 mod advice;
+mod alerts;
 mod audit;
 pub mod automation;
 mod configuration;
@@ -19,12 +20,15 @@ mod job_records;
 mod job_usage;
 mod job_view;
 mod limits;
+pub mod links;
 mod live_use;
 mod measured;
 mod mentions;
 mod node_faults;
+pub mod node_findings;
 mod outage;
 mod output_file;
+mod remarks;
 mod status;
 #[cfg(test)]
 mod testing;
@@ -50,9 +54,10 @@ pub use job_view::JobView;
 pub use limits::{LimitSources, UserLimit};
 pub use mentions::Mentions;
 pub use node_faults::NodeFaults;
-pub use outage::fate_of_running_jobs;
+pub use outage::{end_of_lease, running_jobs_without_leader};
 pub use output_file::OutputFile;
-pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, remarks, tell_problems};
+pub use remarks::{NO_LEADER, Remark};
+pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, tell_problems};
 pub use topology::{Topology, nodes_below, topologies_in_force};
 pub use waste::{Waste, WasteRow};
 pub use why::{Why, explain, with_local_times};

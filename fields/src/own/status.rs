@@ -1,10 +1,10 @@
 //! The replicas as the leader sees them, joined with what each controller answers itself.
 
-use std::collections::BTreeSet;
-
 use muster_proto::wire::{Need, Pong, Problem, ReplicaInfo, ReplicaList};
 use schemars::JsonSchema;
 use serde::Serialize;
+
+use super::remarks::{self, Remark};
 
 /// Within this time, the leader normally hears each follower several times, ms.
 pub const QUIET_MS: u64 = 500;
@@ -23,6 +23,10 @@ pub struct Status {
     /// How far cluster time is ahead of the leader's clock.
     time_ahead_s: Option<u64>,
     pub replicas: Vec<Replica>,
+    /// The remarks that need an operator.
+    findings: Vec<String>,
+    #[serde(skip)]
+    pub remarks: Vec<Remark>,
 }
 
 /// One controller.
@@ -42,15 +46,15 @@ pub struct Replica {
     pub last_contact_ms: u64,
     /// Whether it has a vote. A majority of the voters is needed, whether they are reachable or not.
     #[serde(skip)]
-    votes: bool,
+    pub(super) votes: bool,
     /// 0: not known.
-    disk_free_bytes: u64,
-    disk_full: bool,
+    pub(super) disk_free_bytes: u64,
+    pub(super) disk_full: bool,
     /// What keeps it from serving; empty: nothing.
     problems: String,
     /// The same as a sentence for operators.
     #[serde(skip)]
-    problems_told: Option<String>,
+    pub(super) problems_told: Option<String>,
 }
 
 /// The answer of one controller to this host.
@@ -65,6 +69,11 @@ pub enum Answer {
     Unresolved(String),
     /// Its port accepts a connection, and then nothing answers.
     Hung,
+    /// It does not answer the host `from`, but it runs: the controller `heard_by` hears it.
+    Unreached {
+        from: String,
+        heard_by: String,
+    },
     None,
 }
 
@@ -76,7 +85,7 @@ impl Answer {
         }
     }
 
-    /// Whether this host has tried to reach the controller, and has not heard from it.
+    /// Whether this host has tried to reach the controller, and neither it nor a controller has heard from it.
     pub fn is_silence(&self) -> bool {
         matches!(self, Self::Hung | Self::None)
     }
@@ -90,7 +99,7 @@ impl Answer {
             Self::Hung => Some(format!(
                 "{name} hangs: its port accepts connections, and nothing answers. Read its log, and restart it."
             )),
-            Self::Pong(_) | Self::Refused(_) | Self::NotAsked(_) | Self::None => None,
+            Self::Pong(_) | Self::Refused(_) | Self::NotAsked(_) | Self::Unreached { .. } | Self::None => None,
         }
     }
 }
@@ -101,6 +110,10 @@ pub type ControllerAnswer = (String, String, Answer);
 impl Status {
     /// `list`: the leader's answer, if there is one.
     pub fn new(cluster: &str, list: Option<&ReplicaList>, pongs: &[ControllerAnswer]) -> Self {
+        let replicas = merge(list, pongs);
+        let remarks = remarks::all(list, &replicas, pongs);
+        let mut findings = if list.is_none() { remarks::without_leader(pongs) } else { Vec::new() };
+        findings.extend(remarks.iter().filter(|remark| remark.alert.is_some()).cloned());
         Self {
             cluster: cluster.to_owned(),
             cluster_id: list.map(|list| hex(&list.cluster_id)),
@@ -109,7 +122,9 @@ impl Status {
             commit_index: list.map(|list| list.commit_index),
             feature_level: list.map(|list| list.feature_level),
             time_ahead_s: list.map(|list| list.time_ahead_s),
-            replicas: merge(list, pongs),
+            replicas,
+            findings: findings.into_iter().map(|remark| remark.text).collect(),
+            remarks,
         }
     }
 }
@@ -117,46 +132,6 @@ impl Status {
 /// An id or a hash as it is shown.
 pub fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
-/// Remarks for operators. Scripts search the lines of the table for role names, so remarks must not contain them.
-pub fn remarks(list: Option<&ReplicaList>, lines: &[Replica]) -> Vec<String> {
-    let mut remarks = Vec::new();
-    let voters = lines.iter().filter(|line| line.votes).count();
-    let answers = |line: &&Replica| line.votes && matches!(line.role.as_str(), "leader" | "follower");
-    let answers = lines.iter().filter(answers).count();
-    if list.is_some() && voters > 0 {
-        let needed = voters / 2 + 1;
-        let more = match answers.checked_sub(needed) {
-            None => "that is no majority, so nothing can be changed".to_owned(),
-            Some(0) => "no further controller may fail".to_owned(),
-            Some(spare) => format!("{spare} more may fail"),
-        };
-        remarks.push(format!("{answers} of {voters} voters answer: {more}."));
-    }
-    for name in lines.iter().filter(|line| line.role == "distrusted").map(|line| &line.name) {
-        remarks.push(format!(
-            "{name} has lost data that it had synced, so its disk is unreliable. Replace the disk, and run: muster replica replace {name}"
-        ));
-    }
-    for line in lines.iter().filter(|line| line.disk_full) {
-        let (name, mib) = (&line.name, line.disk_free_bytes >> 20);
-        remarks.push(format!(
-            "{name}: the disk for its state is full, {mib} MiB are left. Jobs are taken while a majority has room."
-        ));
-    }
-    for told in lines.iter().filter_map(|line| line.problems_told.as_ref()) {
-        remarks.push(format!("{told}."));
-    }
-    if let Some(ahead_s @ 1..) = list.map(|list| list.time_ahead_s) {
-        remarks.push(format!("Cluster time is {ahead_s} s ahead. If the clocks are right, run: muster clock correct"));
-    }
-    let versions: BTreeSet<&str> = lines.iter().map(|line| line.version.as_str()).filter(|it| !it.is_empty()).collect();
-    if versions.len() > 1 {
-        remarks.push(format!("Versions differ: {}.", versions.into_iter().collect::<Vec<_>>().join(", ")));
-    }
-    remarks.extend(list.into_iter().flat_map(super::automation::remarks));
-    remarks
 }
 
 /// Says what the problems of the controller `name` mean. One that lacks only programs of the site still serves.
@@ -264,6 +239,10 @@ fn lag(line: &Replica, list: Option<&ReplicaList>) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn remarks(list: Option<&ReplicaList>, lines: &[Replica]) -> Vec<String> {
+        remarks::all(list, lines, &[]).into_iter().map(|remark| remark.text).collect()
+    }
 
     /// Whether the controller belongs to a cluster.
     fn of_cluster() -> Pong {

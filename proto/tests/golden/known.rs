@@ -61,7 +61,7 @@ known! {
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
     wire {
-        ConfirmedAttempt FrozenAttempt LeaseTerms
+        ConfirmedAttempt FrozenAttempt LeaseTerms NodeFinding
         Knock Knocked QuietTime FilePart JobChange Mention ReadFilePart ReadProfile
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         Advice KeySample KeyTest

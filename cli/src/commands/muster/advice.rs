@@ -33,7 +33,9 @@ pub(super) fn without_leader(seen: &[(&str, &Answer)]) -> Vec<String> {
             false => "If this cluster is new, start all controllers, and then create it with: muster init".to_owned(),
         });
     }
-    if steps.is_empty() {
+    // A broken link to a controller has a remark of its own.
+    let is_link_broken = seen.iter().any(|(_, answer)| matches!(answer, Answer::Unreached { .. }));
+    if steps.is_empty() && !is_link_broken {
         steps.push("An election takes about a second: ask again.".to_owned());
         steps.push(
             "If that does not help, controllers do not reach each other at muster_replica_port: see SlurmctldLogFile."
@@ -78,7 +80,8 @@ mod tests {
         let munge = || Answer::Refused("munged at /run/m: no socket (is munged running?)".to_owned());
         let no_munge_here = || Answer::NotAsked("munged: no socket".to_owned());
         let none = || Answer::None;
-        let table: [([Answer; 3], &[&str]); 12] = [
+        let table: [([Answer; 3], &[&str]); 13] = [
+            ([Answer::Unreached { from: "This host".into(), heard_by: "b".into() }, member(), member()], &[]),
             ([Answer::Hung, member(), member()], &["a hangs"]),
             ([Answer::Unresolved("no DNS".to_owned()), none(), member()], &["a was not asked: no DNS", "from b:"]),
             ([no_munge_here(), no_munge_here(), no_munge_here()], &["Start munged here"]),

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use muster_channel::{CallError, Net, Tcp, look_up};
+use muster_fields::own::links;
 pub(super) use muster_fields::own::{Answer, ControllerAnswer};
 use muster_proto::wire::{Ping, reply, request};
 use tokio::time::timeout;
@@ -20,6 +21,22 @@ pub(super) async fn ping(site: &Site, reach: &Reach) -> Vec<ControllerAnswer> {
         (name, address, answer)
     });
     futures::future::join_all(asked).await
+}
+
+/// As [`ping`], and tells the controllers that are down from those that only this host does not reach.
+pub(super) async fn ping_with_links(site: &Site, reach: &Reach) -> Vec<ControllerAnswer> {
+    let mut pinged = ping(site, reach).await;
+    for _ in 0..links::ASK_AGAIN_MAX {
+        if !links::seem_broken(&pinged) {
+            break;
+        }
+        tokio::time::sleep(links::ASK_AGAIN_PAUSE).await;
+        let answering = pinged.iter_mut().filter(|(_, _, answer)| answer.pong().is_some());
+        let asked = answering.map(|(_, address, answer)| async move { *answer = ping_one(reach, address).await });
+        futures::future::join_all(asked).await;
+    }
+    links::mark_unreached(&mut pinged, "This host");
+    pinged
 }
 
 async fn ping_one(reach: &Reach, address: &str) -> Answer {

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use muster_channel::{ClientOptions, look_up};
-use muster_fields::own::{QUIET_MS, Replica, Status, fate_of_running_jobs, hex, remarks};
+use muster_fields::own::{QUIET_MS, Replica, Status, hex, running_jobs_without_leader};
 use muster_proto::wire::{ListReplicas, Need, ReplicaInfo, ReplicaList, reply, request};
 use serde_json::json;
 
-use super::ping::{Answer, ControllerAnswer, PATIENCE, ping};
+use super::ping::{Answer, ControllerAnswer, PATIENCE, ping_with_links};
 use super::table::aligned;
 use super::{REPORTER, advice, certificates, print};
 use crate::connect::{Client, Reach, Site, block_on};
@@ -16,11 +16,7 @@ pub(super) fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
     block_on(async {
         let (list, pinged) = survey(site, reach).await;
         let status = Status::new(&site.config.cluster_name, list.as_ref(), &pinged);
-        let text = if json {
-            format!("{:#}\n", json!(status))
-        } else {
-            as_text(site, list.as_ref(), &status.replicas) + &troubles(&pinged)
-        };
+        let text = if json { format!("{:#}\n", json!(status)) } else { as_text(site, list.as_ref(), &status) };
         let code = print(&text);
         certificates::warnings(&pinged).iter().for_each(|warning| REPORTER.info(warning));
         let seen: Vec<(&str, &Answer)> = pinged.iter().map(|(name, _, answer)| (name.as_str(), answer)).collect();
@@ -36,9 +32,8 @@ pub(super) fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
             REPORTER.error("no leader answers, so the table shows only what each controller knows itself");
         }
         advice::without_leader(&seen).iter().for_each(|line| REPORTER.bare(line));
-        let terms = pinged.iter().find_map(|(_, _, answer)| answer.pong()?.leases);
-        if terms.is_some() || seen.iter().all(|(_, answer)| answer.is_silence()) {
-            REPORTER.bare(&fate_of_running_jobs(terms));
+        if let Some(fate) = running_jobs_without_leader(&pinged) {
+            REPORTER.bare(&fate);
         }
         1
     })
@@ -49,7 +44,7 @@ pub(super) async fn survey(site: &Site, reach: &Reach) -> (Option<ReplicaList>, 
     // The look-ups have their own time, so that a slow name server does not use up the wait for a leader.
     futures::future::join_all(reach.client.controllers().iter().map(|address| look_up(address))).await;
     let mut list = ask(site, reach).await;
-    let pinged = ping(site, reach).await;
+    let pinged = ping_with_links(site, reach).await;
     if list.as_ref().is_some_and(|list| pinged.iter().any(|answer| is_disputed(answer, list))) {
         tokio::time::sleep(Duration::from_millis(QUIET_MS)).await;
         list = ask(site, reach).await;
@@ -61,17 +56,6 @@ pub(super) async fn survey(site: &Site, reach: &Reach) -> (Option<ReplicaList>, 
 fn is_disputed((name, _, answer): &ControllerAnswer, list: &ReplicaList) -> bool {
     let was_heard = |info: &ReplicaInfo| info.role != "unreachable" && info.last_contact_ms < QUIET_MS;
     answer.is_silence() && list.replicas.iter().any(|info| info.name == *name && was_heard(info))
-}
-
-/// One line for each thing that hangs or keeps failing at a controller.
-fn troubles(pinged: &[ControllerAnswer]) -> String {
-    let mut lines = String::new();
-    for (name, _, answer) in pinged {
-        for trouble in answer.pong().iter().flat_map(|pong| &pong.troubles) {
-            lines += &format!("{name}, for {} s: {}: {}\n", trouble.lasted_s, trouble.subject, trouble.why);
-        }
-    }
-    lines
 }
 
 /// From the leader; else, with what is stale, from any controller.
@@ -91,7 +75,7 @@ async fn ask(site: &Site, reach: &Reach) -> Option<ReplicaList> {
     }
 }
 
-fn as_text(site: &Site, list: Option<&ReplicaList>, lines: &[Replica]) -> String {
+fn as_text(site: &Site, list: Option<&ReplicaList>, status: &Status) -> String {
     let mut out = format!("Cluster {}", site.config.cluster_name);
     if let Some(list) = list {
         let id = hex(&list.cluster_id);
@@ -103,10 +87,10 @@ fn as_text(site: &Site, list: Option<&ReplicaList>, lines: &[Replica]) -> String
     out.push('\n');
     let heading = ["NAME", "ROLE", "LEADER", "INDEX", "LAG", "HEARD", "ADDRESS", "VERSION"];
     let mut rows = vec![heading.map(str::to_owned).to_vec()];
-    rows.extend(lines.iter().map(|line| cells(line, list)));
+    rows.extend(status.replicas.iter().map(|line| cells(line, list)));
     out.push_str(&aligned(&rows));
-    for remark in remarks(list, lines) {
-        out.push_str(&remark);
+    for remark in &status.remarks {
+        out.push_str(&remark.text);
         out.push('\n');
     }
     out
@@ -154,12 +138,12 @@ mod tests {
         let replicas =
             vec![replica("a", "leader", 9, 0), replica("b", "follower", 7, 20), replica("c", "unreachable", 2, 3_250)];
         let list = ReplicaList { replicas, commit_index: 9, ..ReplicaList::default() };
-        let lines = Status::new("c", Some(&list), &[]).replicas;
+        let Status { replicas: lines, remarks, .. } = Status::new("c", Some(&list), &[]);
         let told: Vec<_> = lines.iter().map(|line| (line.lag, heard(line, Some(&list)))).collect();
         let told: Vec<_> = told.iter().map(|(lag, heard)| (*lag, heard.as_str())).collect();
         assert_eq!(told, [(Some(0), "-"), (Some(2), "now"), (Some(7), "3.2s ago")]);
         assert_eq!(
-            remarks(Some(&list), &lines),
+            Vec::from_iter(remarks.into_iter().map(|remark| remark.text)),
             ["2 of 3 voters answer: no further controller may fail.", "Versions differ: 1, 2."]
         );
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use muster_channel::{CallError, Client};
 use muster_fields::Problem;
-use muster_fields::own::{self, ControllerAnswer, Status, remarks};
+use muster_fields::own::{self, ControllerAnswer, NO_LEADER, Status, links};
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{DurationStat, ListReplicas, Ping, ReplicaList, Stats, TransferLeader};
@@ -71,13 +71,16 @@ pub(super) struct HandOver {
 }
 
 pub(super) async fn status(call: &mut RestCall) -> Result<Answer, Problem> {
-    let client = call.client(PING_MAX);
-    let each = join_all(controllers(call).into_iter().map(|(name, address)| ask_one(&client, name, address)));
-    let (list, each) = futures::join!(replicas(call), each);
-    let (list, (pongs, timings)): (_, (Vec<_>, Vec<_>)) = (list?, each.into_iter().unzip());
+    let (list, pongs) = futures::join!(replicas(call), ping_with_links(call));
+    let list = list?;
     let status = Status::new(call.controller.cluster(), list.as_ref(), &pongs);
-    let mut remarks = remarks(list.as_ref(), &status.replicas);
-    remarks.extend(list.is_none().then(|| "No leader answers: nothing can be changed.".to_owned()));
+    let mut remarks: Vec<String> = status.remarks.iter().map(|remark| remark.text.clone()).collect();
+    if list.is_none() {
+        remarks.push(NO_LEADER.to_owned());
+    }
+    let client = call.client(PING_MAX);
+    let answering = pongs.iter().filter(|(_, _, answer)| answer.pong().is_some());
+    let timings = join_all(answering.map(|(_, address, _)| timings(&client, address))).await;
     let timings = timings.into_iter().flatten().collect();
     Ok(Answer::own(&Controllers { status, remarks, timings, leader_changes: leader_changes(call) }))
 }
@@ -100,19 +103,37 @@ pub(super) async fn replicas(call: &RestCall) -> Result<Option<ReplicaList>, Pro
     }
 }
 
-pub(super) async fn ping(client: &Client, name: String, address: String) -> ControllerAnswer {
-    let answer = match client.call_one(&address, Body::Ping(Ping {})).await {
+/// The answer of each controller. It tells those that are down from those that only this one does not reach.
+pub(super) async fn ping_with_links(call: &RestCall) -> Vec<ControllerAnswer> {
+    let client = &call.client(PING_MAX);
+    let asked = controllers(call).into_iter().map(|(name, address)| async move {
+        let answer = ping(client, &address).await;
+        (name, address, answer)
+    });
+    let mut pinged = join_all(asked).await;
+    for _ in 0..links::ASK_AGAIN_MAX {
+        if !links::seem_broken(&pinged) {
+            break;
+        }
+        tokio::time::sleep(links::ASK_AGAIN_PAUSE).await;
+        let mut asked = Vec::new();
+        for (_, address, answer) in &mut pinged {
+            if answer.pong().is_some() {
+                asked.push(async move { *answer = ping(client, address).await });
+            }
+        }
+        join_all(asked).await;
+    }
+    links::mark_unreached(&mut pinged, &format!("Controller {}", call.controller.name()));
+    pinged
+}
+
+async fn ping(client: &Client, address: &str) -> own::Answer {
+    match client.call_one(address, Body::Ping(Ping {})).await {
         Ok(Reply::Pong(pong)) => own::Answer::Pong(pong),
         Err(CallError::Refused(failure)) => own::Answer::Refused(failure.message),
         _ => own::Answer::None,
-    };
-    (name, address, answer)
-}
-
-async fn ask_one(client: &Client, name: String, address: String) -> (ControllerAnswer, Option<Timings>) {
-    let (name, address, answer) = ping(client, name, address).await;
-    let timings = if answer.pong().is_some() { timings(client, &address).await } else { None };
-    ((name, address, answer), timings)
+    }
 }
 
 async fn timings(client: &Client, address: &str) -> Option<Timings> {

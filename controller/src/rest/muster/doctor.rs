@@ -1,28 +1,25 @@
 //! The findings of `muster doctor`, as far as a controller can make them: it runs no test job, and looks up no names.
 
-use futures::future::join_all;
 use muster_channel::tls::WARN_DAYS;
 use muster_dialect::errno;
 use muster_fields::Problem;
-use muster_fields::own::doctor::{self, Advice, Check, Findings, Level, NoFences};
+use muster_fields::own::doctor::{self, Findings, NoFences};
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{ListFences, ListNodes, ListPowerRules};
 
-use super::controllers::{ping, replicas};
+use super::controllers::{ping_with_links, replicas};
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
-use crate::rest::slurm::{PING_MAX, controllers};
 
 pub(super) async fn findings(call: &mut RestCall) -> Result<Answer, Problem> {
     let mut findings = Findings::new(WARN_DAYS);
     let now_s = || (call.controller.platform.wall_ms)() / 1_000;
-    let client = call.client(PING_MAX);
     let asked_s = now_s();
-    let pinged = join_all(controllers(call).into_iter().map(|(name, address)| ping(&client, name, address))).await;
+    let pinged = ping_with_links(call).await;
     doctor::check_answers(&mut findings, &pinged, (asked_s, now_s()));
     let Some(replicas) = replicas(call).await? else {
-        findings.add(Check::Controllers, Level::Failed, "cluster", "no leader answers", Advice::ASK_STATUS);
+        doctor::check_without_leader(&mut findings, "cluster", &pinged);
         return Ok(Answer::own(&findings.report()));
     };
     let failed = "Unable to check the cluster";

@@ -30,6 +30,7 @@ impl Advice {
     pub const FINISH_UPGRADE: Self = Self("finish the upgrade: muster upgrade check");
     pub const CHECK_SERVER: Self = Self("check the server of that path, or change the setting");
     pub const FIX_TROUBLE: Self = Self("fix it on that host: docs/operating/monitor.md, What hangs or keeps failing");
+    pub const REPAIR_LINK: Self = Self("check the routes and firewalls between these hosts");
 
     // Controllers.
     pub const START_CONTROLLER: Self = Self("start muster-controller there, and open SlurmctldPort");
@@ -52,6 +53,8 @@ impl Advice {
     pub const START_NEW_NODE: Self =
         Self("start muster-noded there, or run \"muster join\" if the host is new; see its log");
     pub const START_NODE: Self = Self("start muster-noded there; see its log");
+    pub const CHECK_ALL_NODES: Self =
+        Self("look for a cause that all nodes share, such as their network or their power");
     pub const SEE_REFUSALS: Self = Self("see docs/operating/troubleshoot.md, A node is refused");
     pub const JOIN_AGAIN: Self =
         Self("if the host is safe again: run \"muster token create node\", and the printed line there");
@@ -108,7 +111,7 @@ impl Advice {
         "run \"muster cluster sync OTHER --overwrite\" in the cluster that has the right definitions. It deletes nothing",
     );
 
-    pub(super) fn text(self) -> &'static str {
+    pub(in crate::own) fn text(self) -> &'static str {
         self.0
     }
 }

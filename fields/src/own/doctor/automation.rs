@@ -5,7 +5,7 @@ use muster_proto::wire::ReplicaList;
 
 use super::advice::Advice;
 use super::findings::{Check, Findings, Level};
-use crate::own::automation::{pause, recent, reporting_rules, sentence};
+use crate::own::automation::{current, pause, reporting_rules, sentence};
 
 pub(super) fn check(findings: &mut Findings, list: &ReplicaList) {
     let Some(row) = list.automation.as_deref() else { return };
@@ -16,7 +16,7 @@ pub(super) fn check(findings: &mut Findings, list: &ReplicaList) {
         let what = format!("these rules only report what they would do: {rules}");
         findings.warn_of_choice(Check::Automation, "cluster", &what, Advice::ENFORCE_RULE);
     }
-    for decision in recent(row, list.now_ms) {
+    for decision in current(list) {
         let advice = match decision.restraint() {
             Restraint::ManyAlike => Advice::FIND_SHARED_CAUSE,
             Restraint::FollowsJob | Restraint::JobBound | Restraint::UserBound => Advice::JUDGE_NODE,

@@ -53,6 +53,8 @@ pub fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer], asked
                 let what = "the controller hangs: its port accepts connections, and nothing answers";
                 findings.add(Check::Controllers, Level::Failed, name, what, Advice::RESTART_CONTROLLER);
             }
+            // It is among the broken links.
+            Answer::Unreached { .. } => {}
             Answer::None => {
                 findings.add(
                     Check::Controllers,

@@ -17,6 +17,7 @@ const SUMMARY_BYTES_MAX: usize = 800;
 pub enum Check {
     Munge,
     Controllers,
+    Links,
     Clocks,
     Disks,
     Duties,

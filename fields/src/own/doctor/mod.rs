@@ -8,6 +8,9 @@ mod findings;
 mod nodes;
 mod proof;
 
+use std::collections::BTreeSet;
+
+use muster_dialect::hostlist;
 use muster_proto::wire::{FenceList, NodeList, ReplicaList};
 
 pub use self::advice::Advice;
@@ -16,7 +19,8 @@ pub use self::controllers::{
 };
 pub use self::findings::{Check, Findings, Level, Report};
 pub use self::nodes::{check_power_rules, serves, sleeps};
-use super::ControllerAnswer;
+use super::links::{self, Fault};
+use super::{ControllerAnswer, node_findings, running_jobs_without_leader};
 
 /// Why the fences are not known.
 pub enum NoFences {
@@ -34,6 +38,8 @@ pub fn check_cluster(
     list: &mut NodeList,
 ) {
     controllers::check_replicas(findings, pinged, replicas);
+    add_faults(findings, &links::of_controllers(Some(replicas), pinged));
+    add_faults(findings, &node_findings::faults(replicas));
     automation::check(findings, replicas);
     for node in list.nodes.extract_if(.., |node| node.row.as_ref().is_some_and(|row| row.external)) {
         nodes::check_external(findings, &node.row.unwrap_or_default());
@@ -42,7 +48,29 @@ pub fn check_cluster(
         findings.ok(Check::Nodes, &node.row.unwrap_or_default().name, "left to Slurm, and not tried");
     }
     let leader = replicas.replicas.iter().find(|replica| replica.role == "leader");
-    nodes::check(findings, list, leader.map_or("", |leader| &leader.version));
+    nodes::check(findings, list, leader.map_or("", |leader| &leader.version), &explained_silence(replicas));
+}
+
+/// Says that no leader answers `host`, which links are broken, and what happens to running jobs.
+pub fn check_without_leader(findings: &mut Findings, host: &str, pinged: &[ControllerAnswer]) {
+    let what = match running_jobs_without_leader(pinged) {
+        Some(fate) => format!("no leader answers. {fate}"),
+        None => "no leader answers".to_owned(),
+    };
+    findings.add(Check::Controllers, Level::Failed, host, &what, Advice::ASK_STATUS);
+    add_faults(findings, &links::of_controllers(None, pinged));
+}
+
+fn add_faults(findings: &mut Findings, faults: &[Fault]) {
+    for fault in faults {
+        findings.add(fault.check, fault.level, &fault.host, &fault.what, fault.advice);
+    }
+}
+
+/// The nodes whose silence has a finding already.
+fn explained_silence(replicas: &ReplicaList) -> BTreeSet<String> {
+    let explaining = replicas.node_findings.iter().filter(|finding| node_findings::explains_silence(finding));
+    explaining.flat_map(|finding| hostlist::parse(&finding.nodes).unwrap_or_default()).collect()
 }
 
 /// Checks what happens to the jobs of a dead node.

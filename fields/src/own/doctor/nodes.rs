@@ -1,6 +1,6 @@
 //! The checks of nodes, from what they have told the leader.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muster_proto::durable::{NodeBase, NodeRow, power::State};
 use muster_proto::wire::{KeyVerdict, NodeInfo, NodeList, PowerRuleList, Trouble};
@@ -10,11 +10,14 @@ use super::controllers::{add_trouble, check_certificates, check_clock, check_ver
 use super::drains;
 use super::findings::{Check, Findings, Level};
 
-pub(super) fn check(findings: &mut Findings, list: &NodeList, version: &str) {
+/// `explained`: nodes whose daemons may run although they are silent.
+pub(super) fn check(findings: &mut Findings, list: &NodeList, version: &str, explained: &BTreeSet<String>) {
     let mut troubled: BTreeMap<_, Vec<(&str, &Trouble)>> = BTreeMap::new();
     for node in &list.nodes {
         let Some(row) = node.row.as_ref().filter(|row| row.base() != NodeBase::Future) else { continue };
         match obstacle(row) {
+            Some((.., Advice::START_NODE | Advice::START_NEW_NODE)) if explained.contains(&row.name) => {}
+            None if explained.contains(&row.name) => {}
             None if sleeps(row) => findings.ok(Check::Nodes, &row.name, "suspended by power saving, and not tried"),
             Some((check, level, what, advice)) => findings.add(check, level, &row.name, &what, advice),
             None => check_serving(findings, node, row),
@@ -153,11 +156,12 @@ mod tests {
             node("n6", |_, row| row.not_responding = true),
             node("n7", |_, row| row.not_responding = true),
             node("n8", |_, row| (row.drain, row.reason) = (true, "new fan".into())),
+            node("n9", |_, row| row.not_responding = true),
             node("p1", |info, _| info.troubles = vec![missing_prolog(40)]),
             node("p2", |info, _| info.troubles = vec![missing_prolog(33)]),
         ];
         let mut findings = Findings::new(30);
-        check(&mut findings, &NodeList { nodes, ..NodeList::default() }, "2");
+        check(&mut findings, &NodeList { nodes, ..NodeList::default() }, "2", &BTreeSet::from(["n9".to_owned()]));
         let text = findings.as_text();
         let told: Vec<&str> = text.lines().filter(|line| !line.starts_with(['o', ' '])).collect();
         assert_eq!(

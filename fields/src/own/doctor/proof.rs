@@ -19,6 +19,9 @@ pub(super) fn check(findings: &mut Findings, list: &FenceList) {
         _ if list.has_watchdog => {
             (Level::Ok, "a job can run twice only if its node is a paused virtual machine", Advice::NONE)
         }
+        _ if list.fences_all => {
+            (Level::Ok, "a job can run twice only if its node stands still, and is not fenced in time", Advice::NONE)
+        }
         _ => (
             Level::Warning,
             "a job can run twice if its node stands still for longer than the lease",
@@ -43,6 +46,14 @@ mod tests {
         assert!(first_line(Some(Proof::Timeout), true).starts_with("warning  fencing       cluster: a job runs twice"));
         assert!(first_line(Some(Proof::Witness), false).starts_with("warning  fencing       cluster: a job can run"));
         assert!(first_line(Some(Proof::Lease), true).ends_with("paused virtual machine"));
+    }
+
+    #[test]
+    fn leases_beside_fence_agents_for_all_nodes_are_no_warning() {
+        let mut findings = Findings::new(30);
+        let proof = Proof::Witness.shown().to_owned();
+        check(&mut findings, &FenceList { proof, configured: true, fences_all: true, ..FenceList::default() });
+        assert!(findings.as_text().ends_with("is not fenced in time\nfailed: 0, warnings: 0\n"));
     }
 
     #[test]

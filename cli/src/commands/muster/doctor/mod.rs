@@ -26,7 +26,7 @@ use muster_proto::wire::{ListFences, ListNodes, ListPowerRules, ListReplicas, Ne
 
 use self::report::Facts;
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
-use super::ping::{Answer, ping};
+use super::ping::{Answer, ping_with_links};
 use super::{print, told, with_site};
 use crate::connect::{Reach, Site, block_on, now_ms, os_error};
 
@@ -132,7 +132,7 @@ async fn examine(
 ) -> Findings {
     let mut findings = Findings::new(WARN_DAYS);
     let asked_ms = now_ms();
-    let pinged = ping(site, reach).await;
+    let pinged = ping_with_links(site, reach).await;
     if let Some((_, _, Answer::NotAsked(why))) = pinged.first() {
         findings.add(Check::Munge, Level::Failed, "this host", why, Advice::START_MUNGED);
         return findings;
@@ -149,7 +149,7 @@ async fn examine(
             return findings;
         }
         _ => {
-            findings.add(Check::Controllers, Level::Failed, "this host", "no leader answers", Advice::ASK_STATUS);
+            doctor::check_without_leader(&mut findings, "this host", &pinged);
             return findings;
         }
     };

@@ -73,7 +73,7 @@ fn exists_elsewhere(site: &Site) -> Result<bool, String> {
                 let advice = "If the cluster exists, run \"muster token create controller\" there, and join with it";
                 return Err(format!("controller {name} runs, and refuses this host: {why}\n{advice}"));
             }
-            Answer::Pong(_) | Answer::Unresolved(_) | Answer::Hung | Answer::None => {}
+            Answer::Pong(_) | Answer::Unresolved(_) | Answer::Hung | Answer::Unreached { .. } | Answer::None => {}
         }
     }
     Ok(false)

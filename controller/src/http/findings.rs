@@ -1,0 +1,94 @@
+//! The metrics behind the findings of `muster status`. They come from the same answers as the command's sentences.
+
+use std::collections::BTreeMap;
+use std::fmt::Error;
+
+use muster_fields::own::{automation, end_of_lease, node_findings};
+use muster_proto::durable::AutomaticRule;
+use muster_proto::wire::{LeaseTerms, ReplicaList};
+use prometheus_client::metrics::MetricType;
+
+use super::writer::Page;
+use crate::context::{ControllerContext, ReplicaContext};
+use crate::views;
+
+/// What this controller would answer to `muster status`.
+#[derive(Debug)]
+pub(super) struct Findings {
+    name: String,
+    list: ReplicaList,
+    leases: Option<LeaseTerms>,
+    peers: Vec<(String, bool)>,
+    relayed_requests: BTreeMap<String, u64>,
+}
+
+impl Findings {
+    pub(super) fn take(controller: &ControllerContext, member: &ReplicaContext) -> Self {
+        Self {
+            name: controller.name().to_owned(),
+            list: views::replicas(controller, member),
+            leases: views::lease_terms(member),
+            peers: views::peer_answers(member),
+            relayed_requests: controller.counters.relayed(),
+        }
+    }
+
+    pub(super) fn write(&self, page: &mut Page) -> Result<(), Error> {
+        self.of_links(page)?;
+        self.of_outage(page)?;
+        self.of_automation(page)
+    }
+
+    fn of_links(&self, page: &mut Page) -> Result<(), Error> {
+        let own = ("controller", self.name.as_str());
+        let mut peers = Vec::new();
+        for (peer, has_answered) in &self.peers {
+            peers.push(([own, ("peer", peer.as_str())], f64::from(u8::from(!has_answered))));
+        }
+        let help = "1: another controller does not answer this one at its Raft port. Labels: controller, peer.";
+        page.gauges("muster_peer_silent", help, &peers)?;
+
+        let relayed: Vec<_> =
+            self.relayed_requests.iter().map(|(name, count)| ("relay", name.clone(), *count as f64)).collect();
+        let help = "Requests of clients that another controller has relayed to this one. Label: relay.";
+        page.labelled("muster_relayed_requests", help, MetricType::Counter, &relayed)?;
+
+        let mut groups = Vec::new();
+        for finding in &self.list.node_findings {
+            let kind = ("kind", node_findings::word(finding.kind()));
+            let labels = [kind, own, ("peer", finding.peer.as_str()), ("successor", finding.successor.as_str())];
+            groups.push((labels, f64::from(finding.count)));
+        }
+        let help = "Nodes with a finding, at the leader; only while there is one. Labels: controller, peer, successor, and kind: \
+                    relayed, redirected, all_silent, timeout_stopped, port_unreached, fence_failed or frozen.";
+        page.gauges("muster_node_findings", help, &groups)
+    }
+
+    fn of_outage(&self, page: &mut Page) -> Result<(), Error> {
+        let leaderless_s = self.leases.and_then(|terms| terms.leaderless_s).map(|seconds| seconds as f64);
+        let help = "Time since a leader with a quorum answered this controller.";
+        page.gauge_if_known("muster_leaderless_seconds", help, leaderless_s)?;
+        let lease = Vec::from_iter(self.leases.map(|terms| ([("end", end_of_lease(terms))], f64::from(terms.lease_s))));
+        let help = "The lease of the nodes, and what they do to their jobs at its end: none, kill, kill_without_witnesses or \
+                    freeze_without_witnesses.";
+        page.gauges("muster_lease_seconds", help, &lease)
+    }
+
+    fn of_automation(&self, page: &mut Page) -> Result<(), Error> {
+        let is_paused = self.list.automation.as_ref().is_some_and(|row| row.is_paused);
+        page.gauge("muster_automation_paused", "1: automatic actions are paused.", f64::from(u8::from(is_paused)))?;
+        let (mut taken, mut waiting) = (Vec::new(), Vec::new());
+        for rule in AutomaticRule::ALL {
+            let decisions = || automation::current(&self.list).filter(|decision| decision.suspicion.rule() == rule);
+            let label = [("rule", rule.word())];
+            taken.push((label, decisions().filter(|decision| decision.acts()).count() as f64));
+            waiting.push((label, decisions().filter(|decision| automation::waits(decision)).count() as f64));
+        }
+        page.gauges("muster_automation_taken", "Recent actions of an automatic rule, up to 8.", &taken)?;
+        page.gauges(
+            "muster_automation_waiting",
+            "Recent actions that an automatic rule has held back by itself.",
+            &waiting,
+        )
+    }
+}

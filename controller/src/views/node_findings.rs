@@ -1,0 +1,209 @@
+//! What only the leader knows about groups of nodes: which links they lack, and where jobs are frozen.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use muster_dialect::hostlist;
+use muster_model::cluster::Node;
+use muster_proto::durable::NodeBase;
+use muster_proto::wire::NodeFinding;
+use muster_proto::wire::node_finding::Kind;
+
+use super::automation::lease_terms;
+use crate::context::{ControllerContext, ReplicaContext};
+use crate::node_sessions::{heartbeat_ms, is_drained_for_port};
+use crate::services::health::severity;
+
+/// A node that has missed so many heartbeats is silent. One that changes its path is back by then.
+const MISSED_BEATS: u32 = 3;
+
+/// How the leader hears one node.
+#[derive(Clone, Debug, PartialEq)]
+enum Path {
+    Direct,
+    /// Through this controller.
+    Relayed(String),
+    /// Not at all. It has called these controllers since.
+    Silent(Vec<String>),
+}
+
+/// Empty unless this controller leads.
+pub(crate) fn node_findings(controller: &ControllerContext, member: &ReplicaContext) -> Vec<NodeFinding> {
+    if !member.leads() {
+        return Vec::new();
+    }
+    let Some(config) = member.config() else { return Vec::new() };
+    let beat = Duration::from_millis(heartbeat_ms(controller.settings.timers.heartbeat, &config.conf).into());
+    let nodes: Vec<_> =
+        member.local.read(|cluster| cluster.nodes.iter().filter(|it| has_daemon(it)).cloned().collect());
+    let names = |has: &dyn Fn(&Node) -> bool| Vec::from_iter(nodes.iter().filter(|it| has(it)).map(|it| it.name()));
+
+    let standstill = member.heartbeats.standstill();
+    let stopped = names(&|node| standstill.contains(&node.index()));
+    let mut findings = of_paths(&paths(member, &nodes, beat), &successors(controller, member), &stopped);
+
+    let uncallable = member.heartbeats.uncallable();
+    let unreached = names(&|node| uncallable.contains(&node.index()) && !is_drained_for_port(node));
+    findings.push(finding(Kind::PortUnreached, &unreached, ""));
+    if lease_terms(member).is_some_and(|terms| terms.freezes) {
+        findings.push(finding(Kind::Frozen, &names(&|node| may_be_frozen(member, node)), ""));
+    }
+    findings.retain(|finding| finding.count > 0);
+    findings
+}
+
+/// Leaves out the silent nodes that have never called, and those that are DOWN and have nothing to lose.
+fn paths<'a>(member: &ReplicaContext, nodes: &'a [Arc<Node>], beat: Duration) -> Vec<(&'a str, Path)> {
+    let mut relays = member.sessions.relays();
+    let mut callers = callers(member, beat);
+    let mut paths = Vec::new();
+    for node in nodes {
+        let index = node.index();
+        let Some((was_heard, silence)) = member.heartbeats.silence(index) else { continue };
+        let is_expected = node.row.epoch != 0 && (node.row.base() != NodeBase::Down || !node.allocations.is_empty());
+        if silence < beat * MISSED_BEATS {
+            if was_heard || is_expected {
+                paths.push((node.name(), relays.remove(&index).map_or(Path::Direct, Path::Relayed)));
+            }
+        } else if is_expected || callers.contains_key(&index) {
+            paths.push((node.name(), Path::Silent(callers.remove(&index).unwrap_or_default())));
+        }
+    }
+    paths
+}
+
+/// A silent node cannot report what it has frozen. The jobs of a node that is DOWN do not continue in any case.
+fn may_be_frozen(member: &ReplicaContext, node: &Node) -> bool {
+    if node.row.lease_ms == 0 || node.allocations.is_empty() || node.row.base() == NodeBase::Down {
+        return false;
+    }
+    let lease = Duration::from_millis(node.row.lease_ms);
+    let is_overdue = member.heartbeats.silence(node.index()).is_some_and(|(_, silence)| silence > lease);
+    is_overdue || member.heartbeats.of(node.index()).is_some_and(|heartbeat| heartbeat.has_frozen_jobs)
+}
+
+fn has_daemon(node: &Node) -> bool {
+    !node.row.external && node.is_awake() && !node.is_retired()
+}
+
+/// For each node, the controllers that it has called since the leader heard it. A node that the leader refuses does reach it.
+fn callers(member: &ReplicaContext, beat: Duration) -> BTreeMap<u32, Vec<String>> {
+    let mut callers: BTreeMap<u32, Vec<String>> = BTreeMap::new();
+    for (replica, node, ago) in member.peer_health.redirected_nodes() {
+        let is_newer = member.heartbeats.silence(node).is_some_and(|(_, silence)| ago < silence.saturating_sub(beat));
+        if is_newer && member.heartbeats.refusal(node).is_none() {
+            callers.entry(node).or_default().push(member.name_of(replica));
+        }
+    }
+    callers
+}
+
+/// The controllers to which `muster replica transfer` would hand over.
+fn successors(controller: &ControllerContext, member: &ReplicaContext) -> Vec<String> {
+    let own = severity(controller.health.worst());
+    let able = member.successors().into_iter().filter(|next| next.worst.is_some_and(|worst| severity(worst) <= own));
+    able.map(|next| member.name_of(next.replica)).collect()
+}
+
+/// `stopped`: the nodes for which `SlurmdTimeout` stands still.
+fn of_paths(paths: &[(&str, Path)], successors: &[String], stopped: &[&str]) -> Vec<NodeFinding> {
+    let successor = better_leader(paths, successors).unwrap_or_default();
+    // The silence of a single node says nothing about a link.
+    if paths.len() > 1 && paths.iter().all(|(_, path)| matches!(path, Path::Silent(_))) {
+        let stopped = BTreeSet::from_iter(stopped);
+        let (held, running): (Vec<_>, Vec<_>) =
+            paths.iter().map(|(name, _)| *name).partition(|it| stopped.contains(it));
+        let groups = [(Kind::TimeoutStopped, held), (Kind::AllSilent, running)].into_iter();
+        let found = groups.filter(|(_, names)| !names.is_empty()).map(|(kind, names)| finding(kind, &names, ""));
+        return found.map(|found| NodeFinding { successor: successor.to_owned(), ..found }).collect();
+    }
+    let mut groups: BTreeMap<(Kind, &str), Vec<&str>> = BTreeMap::new();
+    for (name, path) in paths {
+        let reached = reached(path);
+        let Some(peer) = reached.iter().find(|peer| *peer == successor).or(reached.first()) else { continue };
+        let kind = if matches!(path, Path::Relayed(_)) { Kind::Relayed } else { Kind::Redirected };
+        groups.entry((kind, peer.as_str())).or_default().push(name);
+    }
+    let mut findings = Vec::new();
+    for ((kind, peer), names) in groups {
+        let successor = if peer == successor { successor } else { "" };
+        findings.push(NodeFinding { successor: successor.to_owned(), ..finding(kind, &names, peer) });
+    }
+    findings
+}
+
+/// The successor that more nodes are known to reach than reach the leader. So following the advice never goes in a circle.
+fn better_leader<'a>(paths: &[(&str, Path)], successors: &'a [String]) -> Option<&'a str> {
+    let direct = paths.iter().filter(|(_, path)| *path == Path::Direct).count();
+    let reaching = |name: &String| paths.iter().filter(|(_, path)| reached(path).contains(name)).count();
+    // Of equal ones, this takes the first, which is the healthiest.
+    let best = successors.iter().rev().max_by_key(|name| reaching(name))?;
+    if reaching(best) > direct { Some(best) } else { None }
+}
+
+/// The followers that a node is known to reach.
+fn reached(path: &Path) -> &[String] {
+    match path {
+        Path::Direct => &[],
+        Path::Relayed(relay) => std::slice::from_ref(relay),
+        Path::Silent(called) => called,
+    }
+}
+
+fn finding(kind: Kind, names: &[&str], peer: &str) -> NodeFinding {
+    NodeFinding {
+        kind: kind.into(),
+        nodes: hostlist::fold_sorted(names),
+        count: u32::try_from(names.len()).unwrap_or(u32::MAX),
+        peer: peer.to_owned(),
+        successor: String::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn via(relay: &str) -> Path {
+        Path::Relayed(relay.to_owned())
+    }
+
+    fn silent(called: &[&str]) -> Path {
+        Path::Silent(called.iter().map(|name| (*name).to_owned()).collect())
+    }
+
+    /// Each finding as "KIND NODES PEER>SUCCESSOR". Only c2 and c3 could lead. The timeout of n3 and n4 can stand still.
+    fn found(paths: &[Path]) -> Vec<String> {
+        let paths: Vec<_> = ["n1", "n2", "n3", "n4"].into_iter().zip(paths.iter().cloned()).collect();
+        let findings = of_paths(&paths, &["c2".to_owned(), "c3".to_owned()], &["n3", "n4"]);
+        findings.iter().map(|it| format!("{:?} {} {}>{}", it.kind(), it.nodes, it.peer, it.successor)).collect()
+    }
+
+    #[test]
+    fn healthy_nodes_and_single_dead_ones_are_no_finding() {
+        assert_eq!(found(&[Path::Direct, silent(&[]), silent(&[])]), [""; 0]);
+        assert_eq!(found(&[silent(&[])]), [""; 0]);
+        assert_eq!(found(&[]), [""; 0]);
+    }
+
+    #[test]
+    fn a_transfer_is_suggested_only_to_a_successor_that_more_nodes_reach() {
+        assert_eq!(found(&[via("c2"), via("c3"), via("c3")]), ["Relayed n1 c2>", "Relayed n[2-3] c3>c3"]);
+        assert_eq!(found(&[via("c2"), via("c2"), Path::Direct, Path::Direct]), ["Relayed n[1-2] c2>"]);
+        assert_eq!(found(&[via("c4"), via("c4")]), ["Relayed n[1-2] c4>"]);
+    }
+
+    #[test]
+    fn the_nodes_whose_timeout_stands_still_are_told_apart() {
+        assert_eq!(found(&vec![silent(&[]); 4]), ["TimeoutStopped n[3-4] >", "AllSilent n[1-2] >"]);
+    }
+
+    #[test]
+    fn silent_nodes_suggest_a_transfer_only_if_they_call_a_successor() {
+        assert_eq!(found(&[silent(&[]), silent(&[])]), ["AllSilent n[1-2] >"]);
+        assert_eq!(found(&[silent(&["c3"]), silent(&[])]), ["AllSilent n[1-2] >c3"]);
+        assert_eq!(found(&[silent(&["c2", "c3"])]), ["Redirected n1 c2>c2"]);
+        assert_eq!(found(&[silent(&["c2", "c3"]), Path::Direct]), ["Redirected n1 c2>"]);
+    }
+}
