@@ -114,13 +114,15 @@ const NotFound = () => <Heading title="No such view" />;
 
 function OutageBanner() {
   if (!outage.value) return null;
-  const { controller, isOver } = outage.value;
+  const { controller, lacksLeader, isOver } = outage.value;
   const who = controller ? `Controller ${controller}` : "The cluster";
+  const past = lacksLeader ? "reached no leader" : "did not answer";
+  const present = lacksLeader ? "answers, but reaches no leader." : "does not answer. Reconnecting.";
   return (
     <p class={`note banner row ${isOver ? "blue" : "amber"}`} role="alert">
       {isOver
-        ? `${who} did not answer. The page continues${controller && ` with ${controllerName()}`}.`
-        : `${who} does not answer. Reconnecting. What you see may be out of date.`}
+        ? `${who} ${past}. The page continues${controller && ` with ${controllerName()}`}.`
+        : `${who} ${present} What you see may be out of date.`}
       {isOver && (
         <button class="end" onClick={() => (outage.value = null)}>
           Dismiss

@@ -33,4 +33,14 @@ test("the page says that it is out of date while all controllers are gone, and t
   sh("start_controller c2; start_controller c3; eventually 20 find_leader; batch alice -H -J afterwards");
   await expect(row(page, "afterwards")).toBeVisible();
   await expect(page.getByText(/Live · c[23]/)).toBeVisible();
+  sh("start_controller c1");
+});
+
+test("without a quorum, the page tells the living controller from the dead ones", async ({ page }) => {
+  await logIn(page, "alice");
+  sh("for name in c3 c2; do kill -9 $(<$DIR/run/$name.pid); eventually 20 is_gone $name; done");
+  await expect(page.getByText("Controller c1 answers, but reaches no leader.")).toBeVisible();
+  const aboutJobs = sh("muster status 2>&1 | tail -n 1");
+  expect(aboutJobs).toContain("Running jobs continue");
+  await expect(card(page, "Needs attention")).toContainText(aboutJobs);
 });

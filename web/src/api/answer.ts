@@ -12,12 +12,19 @@ export class ApiError extends Error {
   constructor(
     readonly status: number,
     message: string,
+    /** False if a proxy has answered in its place. */
+    readonly isFromController = false,
   ) {
     super(message);
   }
 
   get isOutage() {
     return [502, 503, 504].includes(this.status);
+  }
+
+  /** The controller lives, and has found no leader for the request. */
+  get lacksLeader() {
+    return this.isFromController && [502, 504].includes(this.status);
   }
 
   get needsLogin() {
@@ -37,7 +44,8 @@ export async function readAnswer<T>(response: Response): Promise<T> {
 export async function readError(response: Response): Promise<ApiError> {
   const answer = (await response.json().catch(() => null)) as { errors?: Problem[] } | null;
   const text = [...new Set(answer?.errors?.map(textOf))].join(" ");
-  return new ApiError(response.status, readable(text) || `The answer has HTTP status ${response.status}.`);
+  const message = readable(text) || `The answer has HTTP status ${response.status}.`;
+  return new ApiError(response.status, message, answer?.errors !== undefined);
 }
 
 /** A source such as "#/job/script/" is a place in the request. Its error is the parser's, and tells a user nothing. */

@@ -42,7 +42,7 @@ export const session = signal<Session | null>(null);
 /** Why there is no session. Null until the first answer. */
 export const loginProblem = signal<string | null>(null);
 export const connection = signal<Connection>({ name: "", url: "", requests: new AbortController() });
-export const outage = signal<{ controller: string; isOver: boolean } | null>(null);
+export const outage = signal<{ controller: string; lacksLeader: boolean; isOver: boolean } | null>(null);
 
 export const sleep = (ms: number) => new Promise((done) => setTimeout(done, ms));
 /** Empty behind a proxy that adds tokens: it may choose another controller for each request. */
@@ -90,10 +90,10 @@ export async function send(url: string, path: string, init: RequestInit): Promis
 /** Prepares the next attempt after a failed one. False if the error is final. */
 export async function recover(from: Connection, error: unknown): Promise<boolean> {
   if (!(error instanceof ApiError) || error.isOutage) {
-    leave(from);
+    leave(from, error instanceof ApiError && error.lacksLeader);
   } else if (error.needsLogin && from.url) {
     // A standby token expires while a laptop sleeps. The cookie may still be valid.
-    leave(from);
+    leave(from, false);
   } else if (error.status === 429) {
     await sleep(RETRY_MS);
   } else {
@@ -111,14 +111,22 @@ export function endSession(why: string) {
 }
 
 /** Moves all requests to the next controller, unless another request has already done that. */
-function leave(failed: Connection) {
+function leave(failed: Connection, lacksLeader: boolean) {
   if (failed !== connection.peek()) return;
   const login = session.peek();
-  if (login && outage.peek()?.isOver !== false) outage.value = { controller: controllerName(), isOver: false };
+  if (login) noteOutage(controllerName(), lacksLeader);
   const others = login?.standby_token ? login.controllers.filter(({ name }) => name !== login.controller) : [];
   const next = others[others.findIndex(({ url }) => url === failed.url) + 1];
   connection.value = { name: "", url: "", ...next, requests: new AbortController() };
   failed.requests.abort();
+}
+
+/** The banner names the first controller that failed, or a living one without a leader while that answers. */
+function noteOutage(controller: string, lacksLeader: boolean) {
+  const known = outage.peek();
+  const isNew = !known || known.isOver;
+  const saysMore = lacksLeader && !known?.lacksLeader;
+  if (isNew || saysMore || known.controller === controller) outage.value = { controller, lacksLeader, isOver: false };
 }
 
 /** Browsers offer crypto.randomUUID only with HTTPS. */

@@ -18,7 +18,6 @@ interface Replica {
   address: string;
   version: string;
   disk_free_bytes: number;
-  problems: string;
 }
 
 interface Durations {
@@ -39,6 +38,8 @@ export interface Status {
   commit_index: number | null;
   feature_level: number | null;
   remarks: string[];
+  /** A controller of an older version does not send it. */
+  findings?: string[];
   replicas: Replica[];
   timings: { name: string; syncs: Durations; applies: Durations }[];
   leader_changes: LeaderChange[];
@@ -54,11 +55,12 @@ const COLUMNS: Column<LeaderChange>[] = [
 
 export const useStatus = () => useQuery<Status>(muster("status"), "often");
 
-export function problemsOf({ replicas }: Status): string[] {
-  const failing = replicas.filter(({ role, problems }) => problems || !(role in TONES));
-  const problems = failing.map(({ name, role, problems }) => `Controller ${name}: ${problems || role}`);
-  return replicas.some((it) => it.leader) ? problems : ["No controller leads, so nothing can change.", ...problems];
+export function problemsOf({ replicas, remarks, findings = remarks }: Status): string[] {
+  const failing = replicas.filter(({ role }) => !(role in TONES));
+  return [...findings, ...failing.map(({ name, role }) => `Controller ${name}: ${role}`)];
 }
+
+const notesOf = ({ remarks, findings = remarks }: Status) => remarks.filter((remark) => !findings.includes(remark));
 
 export function Controllers() {
   return (
@@ -70,7 +72,7 @@ export function Controllers() {
             {problemsOf(status).map((problem) => (
               <p class="note red">{problem}</p>
             ))}
-            {status.remarks.map((remark) => (
+            {notesOf(status).map((remark) => (
               <p class="note grey">{remark}</p>
             ))}
             <div class="racks">
