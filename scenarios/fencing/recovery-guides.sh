@@ -1,6 +1,7 @@
 #!/bin/bash
 # The examples of the guides on failures, upgrades, monitoring and the configuration print what the guides show.
-# docs/operating/: failed-nodes.md, controllers.md, backup.md, security.md, upgrade.md, monitor.md, configure.md
+# docs/operating/: failed-nodes.md, automation.md, controllers.md, backup.md, security.md, upgrade.md, monitor.md,
+# configure.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/guides.sh"
 . "$(dirname "$0")/../lib/fencing.sh"
@@ -47,8 +48,8 @@ machine n1 off
 transcript security 'Set up TLS with files'
 VARYING=$NUMBERS transcript security 'Renew the certificates'
 await 30 'down\*' sinfo -h -n n1 -o %T
-VARYING='s/took [0-9]+ s/took N s/' transcript failed-nodes 'See that a node is lost'
-transcript failed-nodes 'Confirm that a node is off'
+VARYING='s/took [0-9]+ s/took N s/' transcript automation 'See that a node is lost'
+transcript automation 'Confirm that a node is off'
 cancel "$JOB"
 VARYING=$HOST transcript monitor Audit
 await 30 idle sinfo -h -n n2 -o %T

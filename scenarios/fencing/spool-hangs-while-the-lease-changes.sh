@@ -1,7 +1,7 @@
 #!/bin/bash
 # A node whose spool hangs gets other witnesses, and then the site changes LeaseSec. The node can store neither change,
 # and keeps its job all the same.
-# docs/operating/node-health.md
+# docs/operating/automation.md
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/fencing.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A node with another munge key is drained with that cause, fails no job, and returns when its key is right. No node is
 # drained if the controllers have another key than most nodes.
-# docs/operating/node-health.md: Health checks
+# docs/operating/automation.md: Health checks
 . "$(dirname "$0")/../lib/scenario.sh"
 # A node that has a report needs the right key for a new leader. So this scenario chooses the time of the election.
 unset SCENARIO_KILL_LEADER

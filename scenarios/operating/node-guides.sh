@@ -1,6 +1,6 @@
 #!/bin/bash
 # The examples of the guides on nodes and on the site's programs print what the guides show.
-# docs/operating/: site-programs.md, nodes.md, gpus.md, dynamic-nodes.md, node-health.md, confinement.md, power-saving.md
+# docs/operating/: site-programs.md, nodes.md, gpus.md, dynamic-nodes.md, failed-nodes.md, confinement.md, power-saving.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/guides.sh"
 start_site plain SuspendTimeout=1 ReturnToService=1
@@ -65,8 +65,8 @@ start d1 bash -c "exec $(block dynamic-nodes 'muster-noded -Z' | sed 's/-Z/-D -Z
 transcript dynamic-nodes 'Start and delete a dynamic node'
 
 # Nothing is mounted at /srv/data. A daemon runs the check when it starts.
-install_script node-health check-node
+install_script failed-nodes check-node
 mount --rbind "$BIN" /usr/local/sbin
-add_settings node-health HealthCheckProgram
+add_settings failed-nodes HealthCheckProgram
 restart_node n3
-transcript node-health 'Health checks of nodes'
+transcript failed-nodes 'Your own health check'

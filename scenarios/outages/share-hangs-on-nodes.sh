@@ -1,7 +1,7 @@
 #!/bin/bash
 # The health program and a prolog lie on a shared file system that hangs. The node keeps its lease and its job, says what
 # hangs, and ends on SIGTERM. When the file system answers again, the job that waited for the prolog runs.
-# docs/operating/node-health.md: File systems that hang
+# docs/operating/automation.md: File systems that hang
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER
 need bindfs

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A step that gets all CPUs of its job may use the memory of all of them.
-# seff has the kernel's peak of memory with cgroups of version 2. docs/using/efficiency.md
+# seff has the kernel's peak of memory with cgroups of version 2. docs/using/ended.md
 . "$(dirname "$0")/lib/test.sh"
 configure JobAcctGatherFrequency=0
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# seff has the kernel's peak of memory, and `muster why` the limit that has acted. docs/using/efficiency.md
+# seff has the kernel's peak of memory, and `muster why` the limit that has acted. docs/using/ended.md
 . "$(dirname "$0")/../lib/scenario.sh"
 need_controllers memory
 start_site confined JobAcctGatherFrequency=0
