@@ -68,5 +68,6 @@ transcript dynamic-nodes 'Start and delete a dynamic node'
 install_script failed-nodes check-node
 mount --rbind "$BIN" /usr/local/sbin
 add_settings failed-nodes HealthCheckProgram
+await 20 "*reconfigured; version $(muster config history --json | jq '.[-1].version') *" cat "$DIR/log/n3.out"
 restart_node n3
 transcript failed-nodes 'Your own health check'
