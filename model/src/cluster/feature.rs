@@ -193,6 +193,7 @@ features! {
     NameAtStart = 12, "A batch job that is renamed while it runs records the name with which its files were opened.";
     ShortListsInHistory = 12, "The history keeps the arguments and node lists of a batch job, if they have at most 1 KiB together.";
     TestJobs = 12, "The jobs of `muster doctor --deep` preempt no other job, share no core, and do not count for `muster_suspect_nodes`.";
+    RunsAfterCancel = 13, "A job that is requeued after it has ended while it waited keeps the steps and the history of each run.";
     RestoreHolds = 13, "A forced recovery holds the waiting jobs. It and a restore also hold the jobs that a node has frozen or lost.";
 }
 

@@ -160,6 +160,12 @@ impl Cluster {
         seconds.map_or(REQUEUE_DELAY_MS, |seconds| (u64::from(seconds) + 1) * 1_000)
     }
 
+    /// An attempt has the number of its run. A run that has ended while it waited has had no attempt, so its number is left out.
+    pub(crate) fn next_attempt_number(&self, job: &Job) -> u32 {
+        let after_last = job.newest_attempt().map_or(0, |attempt| attempt.number) + 1;
+        if self.has(Feature::RunsAfterCancel) { after_last.max(job.run()) } else { after_last }
+    }
+
     /// Writes the history of an attempt, or of a job that was cancelled while it waited.
     fn write_history(&mut self, job: &Job, attempt: u32) {
         let mut row = JobRow {
@@ -230,7 +236,8 @@ impl Cluster {
         if job.live_attempt().is_none() {
             let cancelled = self.jobs.get(sluid).cloned().unwrap_or(job);
             // The next number, because earlier attempts have history rows of their own.
-            let number = cancelled.newest_attempt().map_or(0, |attempt| attempt.number + 1);
+            let next = self.next_attempt_number(&cancelled);
+            let number = if next == 1 { 0 } else { next };
             self.write_history(&cancelled, number);
             // The teardown of a burst buffer reads the script.
             if !cancelled.row.has_buffer() && !self.keeps_blobs_for_requeue(&cancelled) {

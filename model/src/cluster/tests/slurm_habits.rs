@@ -3,7 +3,8 @@
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::dependency_term::Kind;
 use muster_proto::durable::{
-    CreateStep, Dependency, DependencyTerm, JobSpec, JobTarget, RequeueJob, Sharing, StepSpec, command::Body,
+    CreateStep, Dependency, DependencyTerm, ExpireJobs, JobSpec, JobTarget, RequeueJob, Sharing, StepSpec,
+    command::Body,
 };
 
 use super::updates::schedule;
@@ -213,6 +214,18 @@ fn a_job_that_was_cancelled_while_it_waited_can_be_requeued() {
     let sluid = cancelled(&mut scene, small(|_| ()));
     assert!(is_requeued(&mut scene, sluid));
     assert_eq!(scene.job(sluid).state(), JobState::Pending);
+}
+
+#[test]
+fn a_job_that_is_requeued_after_a_cancel_runs_with_the_number_of_its_run() {
+    let mut scene = site(CONF);
+    let sluid = cancelled(&mut scene, small(|_| ()));
+    assert!(is_requeued(&mut scene, sluid));
+    scene.later(200_000);
+    scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid] }));
+    schedule(&mut scene);
+    let job = scene.job(sluid);
+    assert_eq!((job.shown_attempt().map(|attempt| attempt.number), job.run()), (Some(2), 2));
 }
 
 #[test]
