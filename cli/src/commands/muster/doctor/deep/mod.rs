@@ -1,5 +1,5 @@
 //! `muster doctor --deep`: proves with test jobs that steps, limits, GPUs, fence devices and failover work on the site's
-//! hardware. See docs/operating/prove.md.
+//! hardware. See docs/operating/install.md.
 //!
 //! It takes only free resources, switches nothing off, and changes the state of no node.
 
