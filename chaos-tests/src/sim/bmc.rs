@@ -48,6 +48,18 @@ impl Manner {
     }
 }
 
+/// The link between a controller and the devices of a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum BmcLink {
+    /// Both directions work.
+    #[default]
+    Up,
+    /// No order arrives.
+    Cut,
+    /// Orders arrive, and their answers are lost.
+    OneWay,
+}
+
 /// An accepted order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Order {
@@ -64,6 +76,10 @@ pub(crate) struct Bmcs(Arc<Mutex<Inner>>);
 #[derive(Default)]
 struct Inner {
     manners: BTreeMap<String, Manner>,
+    /// By controller and node. Links that are missing are up.
+    links: BTreeMap<(String, String), BmcLink>,
+    /// The links that the first controller gets that calls a device. That one is the leader.
+    first_links: Option<BmcLink>,
     off: BTreeSet<String>,
     orders: BTreeMap<(u64, u64), Order>,
     serial: u64,
@@ -73,9 +89,18 @@ struct Inner {
 }
 
 impl Bmcs {
-    /// `manners`: the behaviour of each node's BMC.
-    pub(crate) fn new(manners: BTreeMap<String, Manner>) -> Self {
-        Self(Arc::new(Mutex::new(Inner { manners, ..Inner::default() })))
+    /// `manners`: the behaviour of each node's BMC. `first_links`: the links of the first controller that calls one.
+    pub(crate) fn new(manners: BTreeMap<String, Manner>, first_links: BmcLink) -> Self {
+        let first_links = (first_links != BmcLink::Up).then_some(first_links);
+        Self(Arc::new(Mutex::new(Inner { manners, first_links, ..Inner::default() })))
+    }
+
+    /// Cuts or restores the link between `controller` and the devices of `node`. `None`: of all nodes.
+    pub(crate) fn set_link(&self, controller: &str, node: Option<&str>, link: BmcLink) {
+        let Inner { manners, links, .. } = &mut *self.inner();
+        for name in manners.keys().filter(|name| node.is_none_or(|node| node == *name)) {
+            links.insert((controller.to_owned(), name.clone()), link);
+        }
     }
 
     /// The fence agents of `controller`.
@@ -119,9 +144,12 @@ impl Bmcs {
         inner.off.is_empty() && inner.orders.is_empty()
     }
 
-    /// Makes all devices work.
+    /// Makes all devices and their links work.
     pub(crate) fn heal(&self) {
-        self.inner().manners.clear();
+        let mut inner = self.inner();
+        inner.manners.values_mut().for_each(|manner| *manner = Manner::Well);
+        inner.links.clear();
+        inner.first_links = None;
     }
 
     /// Whether any device was ordered to switch off.
@@ -132,6 +160,14 @@ impl Bmcs {
     /// Whether any device was asked for its state.
     pub(crate) fn was_asked(&self) -> bool {
         self.inner().asked
+    }
+
+    fn link(&self, controller: &str, node: &str) -> BmcLink {
+        let first_links = self.inner().first_links.take();
+        if let Some(link) = first_links {
+            self.set_link(controller, None, link);
+        }
+        self.inner().links.get(&(controller.to_owned(), node.to_owned())).copied().unwrap_or_default()
     }
 
     fn manner(&self, call: &FenceCall) -> Manner {
@@ -159,7 +195,7 @@ impl FenceAgents for SimAgents {
         Box::pin(async move {
             let what =
                 format!("{} tells level {} of {}: {:?}", self.controller, call.device.level, call.node, call.action);
-            let said = timeout(limit, self.serve(&call)).await.unwrap_or_else(|_| Err("no answer".to_owned()));
+            let said = timeout(limit, self.send(&call)).await.unwrap_or_else(|_| Err("no answer".to_owned()));
             self.trace.event(&format!("{what}: {said:?}"));
             said
         })
@@ -167,6 +203,15 @@ impl FenceAgents for SimAgents {
 }
 
 impl SimAgents {
+    async fn send(&self, call: &FenceCall) -> Result<FenceSaid, String> {
+        match self.bmcs.link(&self.controller, &call.node) {
+            BmcLink::Up => return self.serve(call).await,
+            BmcLink::OneWay => drop(self.serve(call).await),
+            BmcLink::Cut => {}
+        }
+        std::future::pending().await
+    }
+
     async fn serve(&self, call: &FenceCall) -> Result<FenceSaid, String> {
         let manner = self.bmcs.manner(call);
         if call.action == FenceAction::Off {

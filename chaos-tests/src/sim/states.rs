@@ -25,6 +25,9 @@ pub(super) const PROVEN_BY_TIME: &str = "nodes proven dead by time";
 /// A fence ended processes.
 pub(super) const STRIKES_ON_WORK: &str = "strikes that ended work";
 
+/// A fence was tried from another controller, after it had failed at one.
+pub(super) const FOLLOWERS_CALLED: &str = "fences tried from another controller";
+
 /// A job ended for one of a higher QOS.
 pub(super) const PREEMPTED: &str = "runs preempted";
 /// Running jobs had exactly what a limit allows.
@@ -140,6 +143,7 @@ pub const STATES: &[&str] = &[
     "runs of crontabs",
     "triggers set",
     // With fencing.
+    FOLLOWERS_CALLED,
     "fence calls repeated",
     "fence levels that failed",
     "fences asked for",

@@ -9,7 +9,7 @@ use muster_raft_store::{Replica, Role};
 
 use super::proof::Proofs;
 use super::seats::{Committed, attempt, look};
-use super::states::OLD_PROGRAMS_SERVED;
+use super::states::{FOLLOWERS_CALLED, OLD_PROGRAMS_SERVED};
 use super::training::watch::TrainingWatch;
 use super::world::World;
 use crate::oracle::Limit;
@@ -244,6 +244,9 @@ impl Watch {
                 }
                 if row.call > 1 && row.calling && self.fenced.insert((row.fence, "fence calls repeated")) {
                     fresh.push("fence calls repeated");
+                }
+                if row.calling && !row.failed_callers.is_empty() && self.fenced.insert((row.fence, FOLLOWERS_CALLED)) {
+                    fresh.push(FOLLOWERS_CALLED);
                 }
             }
         });

@@ -276,5 +276,6 @@ fn bmcs(seed: u64, shape: &Shape) -> Bmcs {
                 .unwrap_or_else(|| Manner::draw(&mut dice)),
         )
     };
-    Bmcs::new(shape.node_names().into_iter().map(manner).collect())
+    let leaders_links = shape.story.map(|story| story.leaders_bmc_links).unwrap_or_default();
+    Bmcs::new(shape.node_names().into_iter().map(manner).collect(), leaders_links)
 }

@@ -5,17 +5,18 @@
 //!
 //! Devices know nothing of Raft's terms, so a call by the previous leader may still be running. Until its deadline has passed since
 //! this leadership began, this leader starts no call, and fenced nodes get no work. This duty checks that by its own clock, and apply by
-//! cluster time.
+//! cluster time. The same holds for a call that another controller makes, because it keeps the same deadline.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use muster_model::cluster::{Feature, FenceDuty, Outcome};
 use muster_proto::durable::{BeginFenceCall, CloseFence, EndFenceCall, FenceRow, RequestFence, command};
+use muster_proto::wire::FenceResult;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::fence_call::{FenceResult, power_off, power_on};
+use super::fence_call::{power_off, power_on};
 use super::late_nodes::late_nodes;
 use super::term::Term;
 
@@ -26,23 +27,34 @@ const TOGETHER_MAX: usize = 1_000;
 /// The reason in operations that the leader starts by itself.
 const WHY: &str = "it does not answer, and its jobs wait for proof that they have ended";
 
+/// The calls of this leadership. They are named by the id of their operation.
+struct Calls {
+    leading_since: Instant,
+    tasks: JoinSet<u64>,
+    busy: BTreeSet<u64>,
+    /// When the last call of each open operation began.
+    began: BTreeMap<u64, Instant>,
+}
+
 pub(super) async fn run(term: Term) {
-    let began = Instant::now();
-    let mut calls: JoinSet<u64> = JoinSet::new();
-    let mut busy = BTreeSet::new();
+    let mut calls =
+        Calls { leading_since: Instant::now(), tasks: JoinSet::new(), busy: BTreeSet::new(), began: BTreeMap::new() };
     loop {
         let now_ms = term.member.now_ms();
         let newest = next_fence(&term);
+        term.member.local.read(|cluster| {
+            calls.began.retain(|fence, _| cluster.fences.get(*fence).is_some_and(|row| row.ended_ms == 0));
+        });
         for duty in term.member.local.read(|cluster| cluster.fence_duties(now_ms, TOGETHER_MAX)) {
-            take(&term, began, duty, &mut calls, &mut busy).await;
+            take(&term, duty, &mut calls).await;
         }
         // The first call of a new operation may be due at once.
         if next_fence(&term) != newest {
             continue;
         }
         tokio::select! {
-            Some(done) = calls.join_next() => match done {
-                Ok(fence) => drop(busy.remove(&fence)),
+            Some(done) = calls.tasks.join_next() => match done {
+                Ok(fence) => drop(calls.busy.remove(&fence)),
                 Err(why) => term.controller.fail(format!("a fence call ended: {why}")),
             },
             () = tokio::time::sleep(term.controller.settings.timers.look_again) => {}
@@ -54,31 +66,36 @@ fn next_fence(term: &Term) -> u64 {
     term.member.local.read(|cluster| cluster.meta().next_fence)
 }
 
-async fn take(term: &Term, began: Instant, duty: FenceDuty, calls: &mut JoinSet<u64>, busy: &mut BTreeSet<u64>) {
+async fn take(term: &Term, duty: FenceDuty, calls: &mut Calls) {
+    let has_room = calls.busy.len() < CALLS_AT_ONCE_MAX;
     match duty {
         FenceDuty::Request { name, epoch } => {
             tracing::warn!(name, "a lost node will be fenced unless it returns");
             let why = WHY.to_owned();
             propose(term, command::Body::RequestFence(RequestFence { name, why, epoch, force: false })).await;
         }
-        FenceDuty::Close { fence } if !older_call_may_run(term, began, fence) => {
-            propose(term, command::Body::CloseFence(CloseFence { fence, ..CloseFence::default() })).await;
+        FenceDuty::Close { fence } => {
+            // Cluster time may have jumped since the call began.
+            let began = calls.began.get(&fence).copied().unwrap_or(calls.leading_since);
+            if has_deadline_passed(term, began, fence) {
+                propose(term, command::Body::CloseFence(CloseFence { fence, ..CloseFence::default() })).await;
+            }
         }
-        FenceDuty::Close { .. } => {}
         FenceDuty::Call { fence, call } => {
-            if busy.len() < CALLS_AT_ONCE_MAX && !older_call_may_run(term, began, fence) && busy.insert(fence) {
-                let term = term.clone();
-                calls.spawn(async move {
-                    let called = make_call(&term, fence, call).await;
+            if has_room && has_deadline_passed(term, calls.leading_since, fence) && calls.busy.insert(fence) {
+                let (term, began) = (term.clone(), Instant::now());
+                calls.began.insert(fence, began);
+                calls.tasks.spawn(async move {
+                    let called = make_call(&term, began, fence, call).await;
                     pause_unless(called, &term).await;
                     fence
                 });
             }
         }
         FenceDuty::PowerOn { fence } => {
-            if busy.len() < CALLS_AT_ONCE_MAX && busy.insert(fence) {
+            if has_room && calls.busy.insert(fence) {
                 let term = term.clone();
-                calls.spawn(async move {
+                calls.tasks.spawn(async move {
                     let told = switch_on(&term, fence).await;
                     pause_unless(told, &term).await;
                     fence
@@ -101,19 +118,18 @@ async fn propose(term: &Term, body: command::Body) -> Option<Outcome> {
     proposed.inspect_err(|why| tracing::debug!(%why, "a fence command was not committed")).ok()
 }
 
-/// Whether the last call may be one of the previous leader that is still running, by this controller's clock.
-fn older_call_may_run(term: &Term, began: Instant, fence: u64) -> bool {
+/// Whether the last call is over if it `began` no later than this, by this controller's clock.
+fn has_deadline_passed(term: &Term, began: Instant, fence: u64) -> bool {
     let deadline_ms = term.member.local.read(|cluster| {
         let row = cluster.fences.get(fence).filter(|row| row.call > 0);
         row.map_or(0, |row| row.deadline_ms)
     });
-    began.elapsed() < Duration::from_millis(deadline_ms)
+    began.elapsed() >= Duration::from_millis(deadline_ms)
 }
 
 /// Within the call's deadline: commits the call, confirms the leadership, and calls the agents. Then records the result.
 /// Returns whether that was possible.
-async fn make_call(term: &Term, fence: u64, call: u32) -> bool {
-    let began = Instant::now();
+async fn make_call(term: &Term, began: Instant, fence: u64, call: u32) -> bool {
     if hand_over_first(term, fence).await {
         return false;
     }
@@ -149,7 +165,7 @@ async fn begin(term: &Term, fence: u64, call: u32) -> Option<FenceRow> {
             return None;
         }
     }
-    term.member.local.read(|cluster| cluster.fences.get(fence).filter(|row| row.call == call && row.calling).cloned())
+    term.member.local.read(|cluster| cluster.fence_in_call(fence, call).cloned())
 }
 
 /// The silent nodes that the state does not show as silent yet.

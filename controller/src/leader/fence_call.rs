@@ -1,95 +1,54 @@
-//! Calls the agents of one level: tells each to switch the node off, then asks each whether it is off.
+//! Has the agents of one level called by the controller that the operation names (docs/adr/0090).
 
 use std::time::Duration;
 
-use muster_dialect::conf::FenceDevice;
 use muster_proto::durable::FenceRow;
-use tokio::time::Instant;
+use muster_proto::wire::{CallFenceAgents, FenceResult};
+use tokio::time::{Instant, sleep_until, timeout_at};
 
 use super::term::Term;
-use crate::services::fence_agents::{FenceAction, FenceCall, FenceSaid};
+use crate::services::fence_agents::FenceLevel;
 
-/// A machine takes a moment to go off. Its state is asked again after this pause, until the device's time-out.
-const ASK_EVERY: Duration = Duration::from_secs(1);
+/// The answer of another controller may take so long after the deadline.
+const ANSWER_WAIT: Duration = Duration::from_secs(1);
 
-/// The result of the calls.
-pub(super) struct FenceResult {
-    /// Every device says that the node is off.
-    pub(super) off: bool,
-    /// Message of the agents, for operators.
-    pub(super) word: String,
-}
-
-/// Ends by `until`, whatever the agents do.
+/// No agent is at work after `until`, or when this returns.
 pub(super) async fn power_off(term: &Term, row: &FenceRow, until: Instant) -> FenceResult {
-    let devices = devices(term, row);
-    let mut words = Vec::new();
-    for device in &devices {
-        // The state is asked anyway, because the order may have been carried out.
-        if let Err(why) = ask(term, row, device, FenceAction::Off, until).await {
-            words.push(why);
-        }
+    if is_own_call(term, row) {
+        let config = term.member.config();
+        return FenceLevel::new(&*term.controller.settings.fence_agents, config.as_deref(), row).power_off(until).await;
     }
-    let mut off = !devices.is_empty();
-    for device in &devices {
-        match state(term, row, device, until).await {
-            Ok(FenceSaid::IsOff) => words.push(format!("{}: off", device.agent)),
-            Ok(FenceSaid::IsOn | FenceSaid::Acknowledged) => {
-                off = false;
-                words.push(format!("{}: still on", device.agent));
-            }
-            Err(why) => {
-                off = false;
-                words.push(why);
-            }
-        }
-    }
-    FenceResult { off, word: words.join("; ") }
+    let request = CallFenceAgents { fence: row.fence, call: row.call, ..CallFenceAgents::default() };
+    let silent = || FenceResult { off: false, word: format!("{} did not answer", term.member.name_of(row.caller)) };
+    ask_caller(term, row, request, until).await.unwrap_or_else(silent)
 }
 
-/// Tells all devices of the level to switch the node on. Returns their answers, for operators.
+/// The controller that has switched the node off is known to reach its devices. Returns their answers, for operators.
 pub(super) async fn power_on(term: &Term, row: &FenceRow) -> String {
-    let mut words = Vec::new();
-    for device in devices(term, row) {
-        let until = Instant::now() + Duration::from_secs(u64::from(device.timeout_s));
-        match ask(term, row, &device, FenceAction::On, until).await {
-            Ok(_) => words.push(format!("{}: told to switch on", device.agent)),
-            Err(why) => words.push(why),
-        }
+    let until = || Instant::now() + Duration::from_millis(row.deadline_ms);
+    let request = CallFenceAgents { fence: row.fence, power_on: true, ..CallFenceAgents::default() };
+    if !is_own_call(term, row)
+        && let Some(result) = ask_caller(term, row, request, until()).await
+    {
+        return result.word;
     }
-    words.join("; ")
-}
-
-fn devices(term: &Term, row: &FenceRow) -> Vec<FenceDevice> {
     let config = term.member.config();
-    let conf = config.iter().map(|config| &config.conf.fence);
-    conf.flat_map(|conf| conf.devices_of(&row.node_name, row.level)).cloned().collect()
+    FenceLevel::new(&*term.controller.settings.fence_agents, config.as_deref(), row).power_on(until()).await.word
 }
 
-/// Asks until the answer is off, but no longer than the device's time-out.
-async fn state(term: &Term, row: &FenceRow, device: &FenceDevice, until: Instant) -> Result<FenceSaid, String> {
-    let until = until.min(Instant::now() + Duration::from_secs(u64::from(device.timeout_s)));
-    let mut said = ask(term, row, device, FenceAction::Status, until).await;
-    while said != Ok(FenceSaid::IsOff) && Instant::now() + ASK_EVERY < until {
-        tokio::time::sleep(ASK_EVERY).await;
-        // The time-out usually cuts the last question short. An earlier answer tells operators more.
-        said = ask(term, row, device, FenceAction::Status, until).await.or(said);
-    }
-    said
+fn is_own_call(term: &Term, row: &FenceRow) -> bool {
+    row.caller == 0 || row.caller == term.member.local.identity.replica
 }
 
-async fn ask(
-    term: &Term,
-    row: &FenceRow,
-    device: &FenceDevice,
-    action: FenceAction,
-    until: Instant,
-) -> Result<FenceSaid, String> {
-    let left = until.saturating_duration_since(Instant::now());
-    let limit = left.min(Duration::from_secs(u64::from(device.timeout_s)));
-    if limit.is_zero() {
-        return Err(format!("{} {}: no time was left", device.agent, action.word()));
-    }
-    let call = FenceCall { node: row.node_name.clone(), device: device.clone(), action };
-    term.controller.settings.fence_agents.call(&call, limit).await
+/// `None`: the row's caller did not answer, and is no longer at work.
+async fn ask_caller(term: &Term, row: &FenceRow, request: CallFenceAgents, until: Instant) -> Option<FenceResult> {
+    let transport = &term.member.transport;
+    let peer = term.member.peers().into_iter().find(|peer| peer.replica == row.caller)?;
+    let request = CallFenceAgents { until: Some(transport.deadline_at(&peer, until).await?), ..request };
+    let Ok(Some(result)) = timeout_at(until + ANSWER_WAIT, transport.call_fence_agents(&peer, &request)).await else {
+        // The request may have arrived, or may still arrive.
+        sleep_until(until).await;
+        return None;
+    };
+    Some(FenceResult { word: format!("from {}: {}", term.member.name_of(row.caller), result.word), ..result })
 }

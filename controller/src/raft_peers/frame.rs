@@ -13,6 +13,12 @@ pub(crate) const HEALTH: u32 = 1_001;
 /// Opens a relay. The body is `ip:port` of the host whose connection is relayed.
 pub(crate) const RELAY: u32 = 1_013;
 
+/// Asks for the time on the peer's monotonic clock. The body of the answer is a `MonotonicTime`.
+pub(crate) const MONOTONIC_CLOCK: u32 = 1_100;
+
+/// The body is a `CallFenceAgents`, and that of the answer a `FenceResult`.
+pub(crate) const FENCE: u32 = 1_101;
+
 /// A credential names the replica that it is for by id, because a name can move to another store.
 pub(crate) fn audience(replica: u64) -> String {
     format!("replica:{replica}")

@@ -12,6 +12,7 @@ mod addresses;
 mod backoff;
 mod connection;
 mod exchange;
+mod fence;
 pub(crate) mod frame;
 mod health;
 mod link;

@@ -5,6 +5,7 @@
 //! certificate that was shown. Raft's own thread serves this port, so that no other thread lies between its socket and Raft.
 //! raft-store decodes what is inside a frame.
 
+mod fence;
 mod generation;
 mod server;
 mod tokens;

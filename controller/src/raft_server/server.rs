@@ -10,12 +10,13 @@ use muster_channel::{Holder, Peer};
 use muster_dialect::errno;
 use muster_model::cluster::Cluster;
 use muster_proto::wire::replica_server::Replica;
-use muster_proto::wire::{Failure, HealthReport, OpenReplica, RaftFrame, ReplicaOpened, Signed};
+use muster_proto::wire::{CallFenceAgents, Failure, HealthReport, OpenReplica, RaftFrame, ReplicaOpened, Signed};
 use muster_raft_store::RaftKind;
 use prost::Message;
 use tokio::runtime::Handle;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::fence::FenceCaller;
 use super::generation::prove_newer;
 use super::tokens::Tokens;
 use crate::context::{ControllerContext, ReplicaContext};
@@ -32,14 +33,16 @@ const FRAMES_AT_ONCE_MAX: usize = 64;
 pub(crate) struct RaftServer {
     controller: Arc<ControllerContext>,
     tokens: Arc<Tokens>,
-    /// Receives snapshots, so that Raft's own thread, which serves everything else here, does not.
-    snapshot_runtime: Handle,
+    fence_caller: Arc<FenceCaller>,
+    /// Receives snapshots and calls fence agents, so that Raft's own thread, which serves everything else here, does not.
+    workers: Handle,
 }
 
 impl RaftServer {
-    /// Receives snapshots on the current runtime.
+    /// Slow work runs on the current runtime.
     pub(crate) fn new(controller: Arc<ControllerContext>) -> Self {
-        Self { controller, tokens: Arc::default(), snapshot_runtime: Handle::current() }
+        let fence_caller = Arc::new(FenceCaller::new(controller.clone()));
+        Self { controller, tokens: Arc::default(), fence_caller, workers: Handle::current() }
     }
 
     /// Authenticates another replica. Returns its token.
@@ -94,8 +97,21 @@ impl RaftServer {
             let redirected_ms = member.redirects.recent_ms();
             return Ok(HealthReport { problems, wall_ms, is_state_unconfirmed, redirected_ms }.encode_to_vec().into());
         }
+        if frame.kind == frame::MONOTONIC_CLOCK {
+            return Ok(self.fence_caller.now().encode_to_vec().into());
+        }
+        if frame.kind == frame::FENCE {
+            return self.handle_fence(member, frame.body).await;
+        }
         let kind = RaftKind::from_number(frame.kind).ok_or_else(|| refused("a frame of an unknown kind"))?;
         member.local.replica.handle(frame.from, kind, frame.body).await.map_err(|why| refused(&why))
+    }
+
+    async fn handle_fence(&self, member: Arc<ReplicaContext>, body: Bytes) -> Result<Bytes, Failure> {
+        let request = CallFenceAgents::decode(body).map_err(|_| refused("not a CallFenceAgents message"))?;
+        let caller = self.fence_caller.clone();
+        let called = self.workers.spawn(async move { caller.call(&member, &request).await }).await;
+        Ok(called.map_err(|_| refused("stopping"))?.encode_to_vec().into())
     }
 
     async fn handle_snapshot(self, peer: Peer, mut frames: Streaming<RaftFrame>) -> Result<Bytes, Failure> {
@@ -233,7 +249,7 @@ impl Replica for RaftServer {
 
     async fn snapshot(&self, request: Request<Streaming<RaftFrame>>) -> Result<Response<RaftFrame>, Status> {
         let peer = peer_of(&request)?;
-        let handled = self.snapshot_runtime.spawn(self.clone().handle_snapshot(peer, request.into_inner())).await;
+        let handled = self.workers.spawn(self.clone().handle_snapshot(peer, request.into_inner())).await;
         let handled = handled.unwrap_or_else(|_| Err(refused("stopping")));
         Ok(Response::new(frame::answer(handled)))
     }

@@ -137,7 +137,7 @@ async fn an_agent_that_is_not_there_is_said_to_be_missing() {
 }
 
 /// slurm.conf and fence.conf. Nodes count as lost after a second, and are not on the controllers' hosts.
-fn site(fence: &str) -> ConfigFiles {
+pub(crate) fn site(fence: &str) -> ConfigFiles {
     let slurm =
         conf().replace("NodeAddr=127.0.0.1", "NodeAddr=127.0.0.2").replace("AuthType", "SlurmdTimeout=1\nAuthType");
     let file = |path: &str, text: String| ConfigFile { path: path.into(), text };

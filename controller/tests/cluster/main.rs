@@ -7,6 +7,7 @@ mod accounting;
 mod damaged_rows;
 mod doors;
 mod fence;
+mod fence_callers;
 mod full_disk;
 mod health;
 mod history;

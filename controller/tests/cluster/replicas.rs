@@ -23,10 +23,13 @@ impl Three {
     }
 
     pub(crate) async fn start_on(hosts: [Host; 3], raft: RaftTimers) -> Self {
-        let settings = |name, disk, known| {
-            let settings = settings(name, disk, known);
-            Settings { timers: Timers { raft: raft.clone(), ..settings.timers }, ..settings }
-        };
+        let timed =
+            |settings: Settings| Settings { timers: Timers { raft: raft.clone(), ..settings.timers }, ..settings };
+        Self::start_changed(hosts, timed).await
+    }
+
+    pub(crate) async fn start_changed(hosts: [Host; 3], change: impl Fn(Settings) -> Settings) -> Self {
+        let settings = |name, disk, known| change(settings(name, disk, known));
         let disks: Vec<MemoryDisk> = (1..=3).map(MemoryDisk::new).collect();
         let [of_a, of_b, of_c] = hosts;
         let a = start_on(settings("a", &disks[0], Vec::new()), of_a).await;

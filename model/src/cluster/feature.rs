@@ -195,6 +195,7 @@ features! {
     TestJobs = 12, "The jobs of `muster doctor --deep` preempt no other job, share no core, and do not count for `muster_suspect_nodes`.";
     RunsAfterCancel = 13, "A job that is requeued after it has ended while it waited keeps the steps and the history of each run.";
     RestoreHolds = 13, "A forced recovery holds the waiting jobs. It and a restore also hold the jobs that a node has frozen or lost.";
+    FenceCallers = 13, "A fence that fails at one controller is tried from the others.";
 }
 
 impl Feature {

@@ -62,6 +62,7 @@ known! {
     }
     wire {
         ConfirmedAttempt FrozenAttempt LeaseTerms NodeFinding
+        CallFenceAgents FenceResult MonotonicTime
         Knock Knocked QuietTime FilePart JobChange Mention ReadFilePart ReadProfile
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         Advice KeySample KeyTest

@@ -10,6 +10,7 @@ mod a_leader_ahead_of_its_time;
 mod a_leader_dies_and_nothing_else;
 mod a_leader_restarted_on_old_state;
 mod a_leader_without_a_quorum;
+mod a_leader_without_a_route_to_bmcs;
 mod a_network_fault;
 mod a_node_lost_as_it_returns;
 mod a_power_cut_as_logs_are_purged;
@@ -37,7 +38,7 @@ mod the_dead_return_after_forced_recovery;
 mod two_reinstalled_replicas;
 mod witnesses;
 
-use super::bmc::Manner;
+use super::bmc::{BmcLink, Manner};
 use super::faults::{Fault, What};
 use super::moment::{Moment, Step};
 use super::training::Training;
@@ -53,6 +54,8 @@ pub struct Story {
     pub replicas: usize,
     /// Fence devices, if there are any.
     pub(super) devices: Option<Devices>,
+    /// The links to them of the leader that makes the first call.
+    pub(super) leaders_bmc_links: BmcLink,
     /// Whether nodes keep leases.
     pub(super) leases: bool,
     /// Whether six nodes keep leases, and extend those of each other.
@@ -95,7 +98,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 55] = [
+pub const ALL: [&Story; 58] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_job_that_recovers::SILENT_NODE,
@@ -110,6 +113,9 @@ pub const ALL: [&Story; 55] = [
     &a_leader_dies_and_nothing_else::STORY,
     &a_leader_restarted_on_old_state::STORY,
     &a_leader_without_a_quorum::STORY,
+    &a_leader_without_a_route_to_bmcs::CUT,
+    &a_leader_without_a_route_to_bmcs::ONE_WAY,
+    &a_leader_without_a_route_to_bmcs::LEADER_DIES,
     &a_network_fault::STORY,
     &a_node_lost_as_it_returns::STORY,
     &a_power_cut_as_logs_are_purged::STORY,
@@ -159,6 +165,7 @@ const PLAIN: Story = Story {
     seed: 0,
     replicas: 3,
     devices: None,
+    leaders_bmc_links: BmcLink::Up,
     leases: false,
     witnesses: false,
     gangs: false,

@@ -4,8 +4,10 @@
 //! to a status request counts as proof. That it accepted an order proves nothing.
 
 mod agent;
+mod level;
 mod process;
 
 pub use agent::{FenceAction, FenceAgents, FenceCall, FenceSaid, NoAgents};
+pub(crate) use level::FenceLevel;
 pub use process::ProcessAgents;
 pub(crate) use process::password_thing;

@@ -22,6 +22,7 @@ use muster_channel::BoxFuture;
 use muster_channel::outside::{Lane, Thing};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::Command;
+use tokio::time::{Instant, timeout_at};
 
 use super::agent::{FenceAction, FenceAgents, FenceCall, FenceSaid};
 use crate::services::program::{Group, PATH, ProgramKind};
@@ -42,9 +43,10 @@ pub struct ProcessAgents;
 impl FenceAgents for ProcessAgents {
     fn call(&self, call: &FenceCall, limit: Duration) -> BoxFuture<'_, Result<FenceSaid, String>> {
         let call = call.clone();
+        let until = Instant::now() + limit;
         Box::pin(async move {
             let agent = call.device.agent.clone();
-            match tokio::time::timeout(limit, run(&call, limit)).await {
+            match timeout_at(until, run(&call, until)).await {
                 Ok(said) => said.map_err(|why| format!("{agent} {}: {why}", call.action.word())),
                 Err(_) => Err(format!("{agent} {}: no answer within {:.0} s", call.action.word(), limit.as_secs_f64())),
             }
@@ -59,18 +61,23 @@ pub(crate) fn password_thing(path: &str) -> Thing {
     Thing::at("PasswordFile", path, move |_| password(&file).map(drop))
 }
 
-async fn run(call: &FenceCall, limit: Duration) -> Result<FenceSaid, String> {
+async fn run(call: &FenceCall, until: Instant) -> Result<FenceSaid, String> {
+    let left = || until.saturating_duration_since(Instant::now());
     let password = match &call.device.password_file {
         Some(path) => {
             let file = path.clone();
-            let read = PASSWORDS.io(path, limit, move || password(&file)).await;
+            let read = PASSWORDS.io(path, left(), move || password(&file)).await;
             Some(read.map_err(|why| format!("PasswordFile {path}: {why}"))?)
         }
         None => None,
     };
-    let started = ProgramKind::FenceAgent.lane().start(command(call, limit), limit).await;
+    let started = ProgramKind::FenceAgent.lane().start(command(call, left()), left()).await;
     let mut child = started.map_err(|why| format!("cannot be started: {why}"))?;
     let group = Group::of(&child);
+    // This process may have stood still. An agent does nothing without its input.
+    if left().is_zero() {
+        return Err("no time was left".to_owned());
+    }
     let input = input(call, password.as_deref());
     let mut stdin = child.stdin.take().ok_or("no standard input")?;
     // If an agent does not read its input, its exit status shows that.

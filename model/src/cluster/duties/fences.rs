@@ -63,6 +63,13 @@ impl Cluster {
         }
     }
 
+    /// The operation, if `call` is its newest call, and has neither a result nor become needless.
+    pub fn fence_in_call(&self, fence: u64, call: u32) -> Option<&FenceRow> {
+        let row = self.fences.get_open(fence)?;
+        let is_current = row.call == call && row.calling && row.state() == FenceState::Started;
+        is_current.then_some(row)
+    }
+
     /// The earliest time of the next call.
     pub(crate) fn fence_begins_ms(&self, row: &FenceRow) -> u64 {
         let after_delay = if row.started_ms == 0 && !row.by_operator { self.fence_delay_ends_ms(row) } else { 0 };

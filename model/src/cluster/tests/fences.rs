@@ -189,6 +189,46 @@ fn a_level_that_fails_is_followed_by_the_next_and_then_by_a_pause_that_doubles()
     );
 }
 
+/// Makes a call that fails, if one is due. Returns its controller and level.
+fn fail_a_call(scene: &mut Scene, leader: u64, answering: &[u64]) -> Option<(u64, u32)> {
+    let [FenceDuty::Call { fence, call }] = duties(scene)[..] else { return None };
+    let (voters, answering) = (vec![1, 2, 3], answering.to_vec());
+    scene.lead(Body::BeginFenceCall(BeginFenceCall { fence, call, leader, voters, answering, late_nodes: 0 }));
+    let row = scene.cluster.fence_in_call(fence, call)?.clone();
+    scene.lead(Body::EndFenceCall(EndFenceCall { fence, call, off: false, word: "no route".to_owned() }));
+    Some((row.caller, row.level))
+}
+
+fn fail_a_round(scene: &mut Scene, leader: u64, answering: &[u64]) -> Vec<(u64, u32)> {
+    std::iter::from_fn(|| fail_a_call(scene, leader, answering)).take(20).collect()
+}
+
+#[test]
+fn each_controller_that_answers_tries_all_levels_before_the_pause_and_the_leader_first() {
+    let (mut scene, _) = lost();
+    scene.later(30_000);
+    assert_eq!(fail_a_round(&mut scene, 2, &[1, 2, 3]), [(0, 1), (0, 2)], "only the leader, before the upgrade");
+    scene.raise_level();
+    scene.later(60_000);
+    assert_eq!(fail_a_round(&mut scene, 2, &[1, 2, 3]), [(2, 1), (2, 2), (1, 1), (1, 2), (3, 1), (3, 2)]);
+    scene.later(119_999);
+    assert_eq!(duties(&scene), []);
+    scene.later(1);
+    assert_eq!(fail_a_round(&mut scene, 2, &[2, 3]), [(2, 1), (2, 2), (3, 1), (3, 2)]);
+}
+
+#[test]
+fn a_new_leader_continues_the_round_and_ends_it_if_no_other_controller_is_left() {
+    let (mut scene, _) = lost();
+    scene.raise_level();
+    scene.later(30_000);
+    let first: Vec<_> = (0..3).filter_map(|_| fail_a_call(&mut scene, 1, &[1, 2, 3])).collect();
+    assert_eq!(first, [(1, 1), (1, 2), (2, 1)]);
+    assert_eq!(fail_a_call(&mut scene, 3, &[1, 2, 3]), Some((2, 2)));
+    assert_eq!(scene.cluster.fences.get(1).unwrap().failed_callers, [1, 2]);
+    assert_eq!(fail_a_round(&mut scene, 1, &[1, 2]), [(1, 1), (1, 2)]);
+}
+
 #[test]
 fn a_node_is_switched_on_again_where_fence_conf_says_so_once_nothing_can_strike_it() {
     let (mut scene, _) = lost();
@@ -328,11 +368,13 @@ fn the_storm_guard_forgets_after_its_window() {
 fn a_fence_that_would_cost_the_quorum_or_its_leader_is_held_back() {
     let conf = CONF.replace("NodeName=n[1-2] CPUs", "NodeName=n[1-2] NodeHostname=ctl[1-2].site CPUs");
     let mut scene = Scene::up_fenced(&conf, FENCE);
+    scene.raise_level();
     for (store, name) in [(1, "ctl1"), (2, "ctl2"), (3, "ctl3")] {
         let admit = muster_proto::durable::AdmitReplica {
             name: name.to_owned(),
             address: format!("10.0.0.{store}:6819"),
             store_id: vec![store; 16].into(),
+            feature_level: crate::cluster::FEATURE_LEVEL_MAX,
             ..Default::default()
         };
         scene.lead(Body::AdmitReplica(admit));
@@ -355,6 +397,8 @@ fn a_fence_that_would_cost_the_quorum_or_its_leader_is_held_back() {
     let (count, why) = begin(1, &[1, 2, 3], 60_000);
     assert_eq!((count, why.contains("leadership moves first")), (0, true), "{why}");
     assert_eq!(begin(2, &[1, 2, 3], 60_000).0, 1);
+    scene.later(20_000);
+    assert_eq!(fail_a_round(&mut scene, 2, &[1, 2, 3]), [(2, 1), (2, 2), (3, 1), (3, 2)], "1 runs on the node");
 }
 
 #[test]

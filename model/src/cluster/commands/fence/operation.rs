@@ -15,6 +15,8 @@
 //! call is committed before it is made, and has a hard deadline. No other call begins before that, and the
 //! node gets no work while a call may be in progress. An acknowledgement never frees resources: only a device
 //! that reports that it is off does.
+//!
+//! In a round, one controller after the other tries all levels, beginning with the leader (docs/adr/0090).
 
 use muster_dialect::errno;
 use muster_proto::durable::{
@@ -25,6 +27,7 @@ use muster_proto::durable::{
 use crate::cluster::command_result::{CommandResult, Refusal, ReportResult, done, require_admin, stale};
 use crate::cluster::commands::fence::guard::Obstacle;
 use crate::cluster::duties::fences::calls_over_ms;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 
@@ -112,7 +115,7 @@ impl Cluster {
         });
     }
 
-    /// `count` 1: the leader may call the agents of the row's level, until its deadline. 0: not
+    /// `count` 1: the row's caller may call the agents of its level, until its deadline. 0: not
     /// now, for the reason in `message`.
     pub(crate) fn begin_fence_call(&mut self, command: &BeginFenceCall) -> ReportResult {
         let open = self.fences.get_open(command.fence).cloned();
@@ -154,7 +157,23 @@ impl Cluster {
             row.deadline_ms = deadline_ms;
             row.level = level;
         });
+        if self.has(Feature::FenceCallers) {
+            self.name_caller(&row, command);
+        }
         Ok(Answer { count: 1, ..done() })
+    }
+
+    /// A controller that has begun with the levels goes on. One that runs on the node would switch itself off.
+    fn name_caller(&mut self, before: &FenceRow, command: &BeginFenceCall) {
+        let here = self.nodes.get(before.node).map(|node| self.replicas_on(node)).unwrap_or_default();
+        let mut untried = command.answering.clone();
+        untried.retain(|replica| !here.contains(replica) && !before.failed_callers.contains(replica));
+        let goes_on = |replica| before.level != 0 && replica == before.caller;
+        let first = untried.iter().copied().min_by_key(|replica| (!goes_on(*replica), *replica != command.leader));
+        self.edit_fence(before.fence, |row| {
+            row.caller = first.unwrap_or(command.leader);
+            row.has_next_caller = untried.len() > 1;
+        });
     }
 
     /// From now on the node may not return with this boot. Its jobs are lost, and wait for proof.
@@ -184,9 +203,7 @@ impl Cluster {
     }
 
     pub(crate) fn end_fence_call(&mut self, command: &EndFenceCall) -> ReportResult {
-        let open = self.fences.get_open(command.fence).cloned();
-        let newest = open.filter(|row| row.call == command.call && row.calling);
-        let Some(row) = newest.filter(|row| row.state() == FenceState::Started) else {
+        let Some(row) = self.fence_in_call(command.fence, command.call).cloned() else {
             return Err(stale("the call is superseded, or its operation is over"));
         };
         if command.off {
@@ -213,13 +230,19 @@ impl Cluster {
 
     fn fail_fence(&mut self, row: &FenceRow, word: &str) {
         let last = self.fence_levels(&row.node_name).last().is_none_or(|last| *last <= row.level);
-        let rounds = row.rounds + u32::from(last);
-        let next_ms = if last { self.now_ms() + self.fence_retry_ms(rounds) } else { self.now_ms() };
+        let ends_round = last && !row.has_next_caller;
+        let rounds = row.rounds + u32::from(ends_round);
+        let next_ms = if ends_round { self.now_ms() + self.fence_retry_ms(rounds) } else { self.now_ms() };
         self.edit_fence(row.fence, |row| {
             row.set_state(FenceState::Failed);
             row.calling = false;
             row.rounds = rounds;
             row.level = if last { 0 } else { row.level };
+            if ends_round {
+                row.failed_callers.clear();
+            } else if last {
+                row.failed_callers.push(row.caller);
+            }
             row.next_ms = next_ms;
             row.word = shortened(word);
         });
