@@ -113,6 +113,8 @@ pub struct Timers {
     pub heartbeat: Duration,
     /// A duty checks its work at least this often, even without events.
     pub look_again: Duration,
+    /// Pause between two rounds of probes of the nodes' ports. A port that has failed is probed in each.
+    pub port_round: Duration,
     /// Pause between two requests of a controller that wants to be admitted.
     pub ask_to_join: Duration,
     /// Pause between two rounds of health checks. An unhealthy leader hands over after several failed rounds: five to
@@ -132,6 +134,7 @@ impl Default for Timers {
             raft: muster_raft_store::Timers::default(),
             heartbeat: Duration::from_millis(u64::from(HEARTBEAT_MS_MAX)),
             look_again: Duration::from_secs(1),
+            port_round: Duration::from_secs(10),
             ask_to_join: Duration::from_secs(1),
             clock_jump: Duration::from_secs(10 * 60),
             advance_usage: None,

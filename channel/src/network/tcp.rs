@@ -40,7 +40,8 @@ impl Net for Tcp {
         let probe = self.probe_port(address, within);
         Box::pin(async move {
             match probe.await {
-                Some(Ok(()) | Err(io::ErrorKind::ConnectionRefused)) => Answer::Answered,
+                Some(Ok(())) => Answer::Answered,
+                Some(Err(io::ErrorKind::ConnectionRefused)) => Answer::Refused,
                 Some(Err(_)) => Answer::Silent,
                 None => Answer::Unknown,
             }

@@ -1,33 +1,35 @@
 //! Drains a node that sends heartbeats while its port cannot be reached, because every `srun` to it would fail.
 //!
-//! A node opens its session itself, so the session says nothing about a firewall on the node or a wrong `NodeAddr`.
+//! A node opens its session itself, so the session says nothing about a firewall on the node or a wrong `NodeAddr`. A failure of
+//! the leader's own probe may be one of its link, so a node is drained only if other nodes cannot connect to it either.
 
 use std::collections::BTreeMap;
-use std::io;
 use std::time::Duration;
 
+use futures::future::join_all;
 use futures::stream::{self, StreamExt};
 use muster_model::cluster::{Feature, PORT_UNREACHABLE};
 use muster_proto::durable::{AutomaticRule, RecordNodeHealth, Suspicion, command};
+use muster_proto::wire::knocked::Answer;
 use tokio::time::{Instant, sleep};
 
 use super::liveness::since_pause;
 use super::term::Term;
-use crate::node_sessions::is_drained_for_port;
+use crate::node_sessions::{NodeLink, is_drained_for_port};
 
-/// Pause between two rounds. A port that has failed is probed in each.
-const ROUND_PAUSE: Duration = Duration::from_secs(10);
-/// An open port is probed again after this time.
-const OPEN_FOR: Duration = Duration::from_secs(60);
+/// An open port is probed again after so many rounds.
+const OPEN_ROUNDS: u32 = 6;
 /// Probes in one round, the oldest first. So a large cluster costs no more, and is probed less often.
 const PROBES_MAX: usize = 512;
 const PROBES_AT_ONCE: usize = 64;
 /// Longest wait for a connection. TCP sends its first packet three times in it.
 const CONNECT_MAX: Duration = Duration::from_secs(4);
-/// A port must have failed for so long while its node was heard. A restart of the daemon is shorter.
-const CLOSED_MIN: Duration = Duration::from_secs(15);
 /// Longest evidence, characters: the bound of a `Suspicion`.
 const DETAIL_CHARS_MAX: usize = 200;
+/// Nodes that are asked about a port that the leader cannot reach.
+const PEERS_MAX: usize = 3;
+/// An older node does not say whether its connection was accepted or refused.
+const PEER_LEVEL_MIN: u32 = 13;
 
 /// The last probe of one node.
 struct Probe {
@@ -42,8 +44,16 @@ enum Port {
     Closed {
         since: Instant,
         detail: String,
-        is_refused: bool,
+        for_peers: ForPeers,
     },
+}
+
+/// What other nodes find at a port that is closed for the leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum ForPeers {
+    Open,
+    Closed,
+    Unknown,
 }
 
 /// By the index of the node. It has only nodes with a session.
@@ -52,10 +62,12 @@ type Probes = BTreeMap<u32, Probe>;
 pub(super) async fn run(term: Term) {
     let mut probes = Probes::new();
     loop {
-        sleep(ROUND_PAUSE).await;
+        sleep(term.controller.settings.timers.port_round).await;
         if term.member.local.read(|cluster| cluster.has(Feature::AutomaticActions)) {
             probes.retain(|node, _| term.member.sessions.link(*node).is_some());
             probe_round(&term, &mut probes).await;
+            let closed = probes.iter().filter(|(_, it)| it.is_closed()).map(|(node, _)| *node);
+            term.member.heartbeats.set_uncallable(closed.collect());
             drain_closed(&term, &probes).await;
         }
     }
@@ -64,23 +76,36 @@ pub(super) async fn run(term: Term) {
 async fn probe_round(term: &Term, probes: &mut Probes) {
     // After a failure all nodes are due, so that a fault of the site is seen as one.
     let has_new_failure = probes.values().any(|it| matches!(it.port, Port::Closed { since, .. } if since == it.at));
-    let is_due = |it: &Probe| has_new_failure || it.is_closed() || it.at.elapsed() >= OPEN_FOR;
+    let open_for = term.controller.settings.timers.port_round * OPEN_ROUNDS;
+    let is_due = |it: &Probe| has_new_failure || it.is_closed() || it.at.elapsed() >= open_for;
     let mut due: Vec<u32> = term.member.sessions.nodes().into_iter().collect();
     due.retain(|node| probes.get(node).is_none_or(is_due));
     due.sort_by_key(|node| probes.get(node).map(|it| it.at));
     due.truncate(PROBES_MAX);
-    let results = stream::iter(due).map(|node| async move { (node, probe(term, node).await) });
+    let peers = &peers(term, probes);
+    let results = stream::iter(due).map(|node| async move { (node, probe(term, node, peers).await) });
     for (node, mut probe) in results.buffer_unordered(PROBES_AT_ONCE).collect::<Vec<_>>().await {
-        match (&mut probe.port, probes.get(&node).map(|earlier| &earlier.port)) {
-            (Port::Closed { since, .. }, Some(Port::Closed { since: earlier, .. })) => *since = *earlier,
-            (Port::Open, _) => lift_drain(term, node).await,
-            (Port::Closed { .. } | Port::Unknown, _) => {}
+        if let Port::Closed { since, for_peers, .. } = &mut probe.port
+            && let Some(Port::Closed { since: earlier, for_peers: before, .. }) = probes.get(&node).map(|it| &it.port)
+            && for_peers == before
+        {
+            *since = *earlier;
+        }
+        if matches!(probe.port, Port::Open | Port::Closed { for_peers: ForPeers::Open, .. }) {
+            lift_drain(term, node).await;
         }
         probes.insert(node, probe);
     }
 }
 
-async fn probe(term: &Term, node: u32) -> Probe {
+/// The nodes that can be asked about others, by index. If the leader reaches no port, the fault is the site's, and there are none.
+fn peers(term: &Term, probes: &Probes) -> BTreeMap<u32, NodeLink> {
+    let open = probes.iter().filter(|(_, it)| matches!(it.port, Port::Open));
+    let links = open.filter_map(|(node, _)| Some((*node, term.member.sessions.link(*node)?)));
+    links.filter(|(_, link)| link.feature_level >= PEER_LEVEL_MIN).collect()
+}
+
+async fn probe(term: &Term, node: u32, peers: &BTreeMap<u32, NodeLink>) -> Probe {
     let at = Instant::now();
     let address = term.member.local.read(|cluster| cluster.nodes.get(node).map(|it| it.address())).unwrap_or_default();
     let port = match term.controller.platform.net.probe_port(&address, CONNECT_MAX).await {
@@ -89,10 +114,24 @@ async fn probe(term: &Term, node: u32) -> Probe {
         Some(Err(kind)) => Port::Closed {
             since: at,
             detail: format!("{address}: {kind}").chars().take(DETAIL_CHARS_MAX).collect(),
-            is_refused: kind == io::ErrorKind::ConnectionRefused,
+            for_peers: ask_peers(node, &address, peers).await,
         },
     };
     Probe { at, port }
+}
+
+/// Asks the peers that follow the node, so that many closed ports are spread over many peers.
+async fn ask_peers(node: u32, address: &str, peers: &BTreeMap<u32, NodeLink>) -> ForPeers {
+    let asked: Vec<&NodeLink> =
+        peers.range(node + 1..).chain(peers.range(..node)).take(PEERS_MAX).map(|it| it.1).collect();
+    let answers = join_all(asked.iter().map(|peer| peer.knock(node, address, CONNECT_MAX))).await;
+    if answers.contains(&Answer::Answered) {
+        ForPeers::Open
+    } else if answers.contains(&Answer::Refused) || answers.contains(&Answer::Silent) {
+        ForPeers::Closed
+    } else {
+        ForPeers::Unknown
+    }
 }
 
 async fn drain_closed(term: &Term, probes: &Probes) {
@@ -100,21 +139,22 @@ async fn drain_closed(term: &Term, probes: &Probes) {
         let closed = probes.iter().filter(|(_, it)| it.is_closed()).filter_map(|(index, _)| cluster.nodes.get(*index));
         closed.filter(|node| !node.row.drain || is_drained_for_port(node)).count()
     });
-    let reaches_others = probes.values().any(|it| matches!(it.port, Port::Open));
+    // A port must have failed for so long while its node was heard. A restart of the daemon is shorter.
+    let closed_min = term.controller.settings.timers.port_round * 3 / 2;
     let now_ms = term.member.now_ms();
     let unpaused = term.member.local.read(|cluster| since_pause(cluster, now_ms));
     for (index, probe) in probes {
-        let Port::Closed { since, detail, is_refused } = &probe.port else { continue };
+        let Port::Closed { since, detail, for_peers } = &probe.port else { continue };
         let Some(heard) = term.member.heartbeats.of(*index) else { continue };
         let Some(node) = term.member.local.read(|cluster| cluster.nodes.get(*index).cloned()) else { continue };
         let lasted = heard.at.min(probe.at).saturating_duration_since(*since).min(unpaused);
-        if lasted < CLOSED_MIN || node.row.drain {
+        if lasted < closed_min || node.row.drain {
             continue;
         }
         let suspicion = Suspicion {
             lasted_ms: lasted.as_millis() as u64,
             detail: detail.clone(),
-            is_unclear: !reaches_others && (!is_refused || alike > 1),
+            is_unclear: *for_peers != ForPeers::Closed,
             ..Suspicion::of_node(AutomaticRule::ClosedPort, node.name()).among(alike)
         };
         if term.decide(suspicion.clone()).await.acts() {

@@ -169,7 +169,8 @@ async fn is_host_silent(term: &Term, suspect: &Suspect, limits: Limits) -> bool 
     let answers = join_all(peers.iter().map(|peer| peer.knock(suspect.index, &suspect.address, KNOCK))).await;
     tracing::debug!(node = suspect.index, ?answers, "other nodes have tried the host of a silent node");
     let silent = answers.iter().filter(|answer| **answer == Answer::Silent).count();
-    if answers.contains(&Answer::Answered) || silent < peers.len().clamp(1, SILENT_PEERS_MIN) {
+    let is_alive = answers.contains(&Answer::Answered) || answers.contains(&Answer::Refused);
+    if is_alive || silent < peers.len().clamp(1, SILENT_PEERS_MIN) {
         // Many more connections would fill the backlog of a daemon that hangs, and its host would then seem silent.
         sleep(limits.beat).await;
         return false;

@@ -91,7 +91,8 @@ impl NodeLink {
     pub(crate) async fn knock(&self, node: u32, address: &str, within: Duration) -> Answer {
         let (sender, answer) = oneshot::channel();
         self.knocks.lock().expect("no holder of this lock panics").insert((self.node, node), sender);
-        let knock = Knock { node, address: address.to_owned(), within_ms: within.as_millis() as u32 };
+        let knock =
+            Knock { node, address: address.to_owned(), within_ms: within.as_millis() as u32, knows_refused: true };
         self.outbound.try_send(message(to_node::Body::Knock(knock)));
         let answer = tokio::time::timeout(within * 2, answer).await;
         self.knocks.lock().expect("no holder of this lock panics").remove(&(self.node, node));

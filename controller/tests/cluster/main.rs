@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used)]
 
 mod accounting;
+mod closed_port;
 mod damaged_rows;
 mod doors;
 mod fence;

@@ -159,7 +159,7 @@ pub fn why_held_back(decision: &Decision) -> Option<String> {
         Restraint::Paused => "automatic actions are paused".to_owned(),
         Restraint::ReportOnly => format!("the rule {} only reports", suspicion.rule().word()),
         Restraint::Unclear if suspicion.rule() == AutomaticRule::ClosedPort => {
-            "the leader reaches no node, and a firewall may block only the controllers".to_owned()
+            "the port may be closed only for the leader".to_owned()
         }
         Restraint::Unclear => "one of its processes still writes somewhere".to_owned(),
         Restraint::ManyAlike => {

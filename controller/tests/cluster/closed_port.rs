@@ -1,0 +1,78 @@
+//! The drain of a node whose port cannot be reached.
+
+use std::cell::Cell;
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use muster_channel::{BoxFuture, BoxStream, Listener, Net, Platform};
+use muster_controller::{Controller, Settings, Timers};
+use muster_model::cluster::{Cluster, FEATURE_LEVEL_MAX};
+use muster_proto::durable::RegisterNode;
+use muster_proto::wire::knocked::Answer;
+use muster_proto::wire::{Hello, Knocked, from_node, to_node};
+use muster_raft_store::MemoryDisk;
+
+use crate::stage::{FakeNode, Host, SLURM, found, registration, settings, soon, start_on};
+
+/// The network of a leader that can call every node but n1.
+struct NoRouteToN1(Arc<dyn Net>);
+
+impl Net for NoRouteToN1 {
+    fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxStream>> {
+        self.0.connect(address)
+    }
+
+    fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
+        self.0.listen(address)
+    }
+
+    fn probe_port(&self, address: &str, _: Duration) -> BoxFuture<'static, Option<Result<(), io::ErrorKind>>> {
+        let result = if address.ends_with(":1") { Err(io::ErrorKind::ConnectionRefused) } else { Ok(()) };
+        Box::pin(async move { Some(result) })
+    }
+}
+
+#[tokio::test]
+async fn a_node_is_drained_only_while_other_nodes_cannot_call_it_either() {
+    let base = settings("a", &MemoryDisk::new(1), Vec::new());
+    let timers = Timers { port_round: Duration::from_millis(20), ..base.timers.clone() };
+    let real = Platform::real();
+    let platform = Platform { net: Arc::new(NoRouteToN1(real.net.clone())), ..real };
+    let controller = start_on(Settings { timers, ..base }, Host { platform, ..Host::default() }).await;
+    found(&controller).await;
+    let (n1, mut n2) = (open(&controller, 1).await, open(&controller, 2).await);
+    let knocks = Cell::new(0);
+    let mut answer_until = async |answer: Answer, is_so: &dyn Fn() -> bool| {
+        while !is_so() {
+            if let to_node::Body::Knock(knock) = n2.next().await.unwrap() {
+                knocks.set(knocks.get() + 1);
+                n1.beat(knocks.get()).await;
+                n2.say(from_node::Body::Knocked(Knocked { node: knock.node, answer: answer.into() })).await;
+            }
+        }
+    };
+    let is_drained = || read(&controller, |cluster| cluster.nodes.by_name("n1").unwrap().row.drain);
+
+    // Each round has one knock, and a drain is due after two rounds.
+    soon(answer_until(Answer::Answered, &|| knocks.get() >= 10 || is_drained())).await;
+    assert!(!is_drained());
+    soon(answer_until(Answer::Refused, &is_drained)).await;
+    soon(answer_until(Answer::Answered, &|| !is_drained())).await;
+    controller.stop().await;
+}
+
+async fn open(controller: &Controller, number: u32) -> FakeNode {
+    let node = RegisterNode { address: format!("127.0.0.1:{number}"), ..registration(&format!("n{number}")) };
+    let hello = Hello {
+        registration: Some(node),
+        cluster: "test".into(),
+        feature_level: FEATURE_LEVEL_MAX,
+        ..Hello::default()
+    };
+    FakeNode::open_with(controller.client_address(), SLURM, &format!("node:n{number}"), hello).await.unwrap()
+}
+
+fn read<T>(controller: &Controller, look: impl FnOnce(&Cluster) -> T) -> T {
+    look(&controller.replica().unwrap().state().read().unwrap())
+}
