@@ -29,12 +29,17 @@ impl RecentlySilent {
     }
 }
 
+/// The silence with which a node has missed a heartbeat. `None`: there is no configuration.
+pub(super) fn late_after(term: &Term, cluster: &Cluster) -> Option<Duration> {
+    let beat_ms = heartbeat_ms(term.controller.settings.timers.heartbeat, &cluster.config()?.conf);
+    Some(Duration::from_millis(beat_ms.into()) * 3 / 2)
+}
+
 /// The nodes that have fallen silent recently, in any state.
 pub(super) fn late_nodes<'a>(term: &Term, cluster: &'a Cluster, now_ms: u64) -> Vec<&'a Node> {
-    let Some(config) = cluster.config() else { return Vec::new() };
-    let beat = Duration::from_millis(heartbeat_ms(term.controller.settings.timers.heartbeat, &config.conf).into());
+    let Some(late) = late_after(term, cluster) else { return Vec::new() };
     let expected = cluster.nodes.iter().filter(|node| cluster.expects_heartbeats(node, now_ms));
-    let silent = term.member.heartbeats.silent_among(expected.map(|node| node.index()), beat * 3 / 2);
+    let silent = term.member.heartbeats.silent_among(expected.map(|node| node.index()), late);
     silent.into_iter().filter_map(|index| cluster.nodes.get(index)).map(AsRef::as_ref).collect()
 }
 

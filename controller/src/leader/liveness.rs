@@ -4,7 +4,7 @@
 //!
 //! The log does not say when nodes were last heard, so a new leader does not know. The silence of each node counts from the beginning of
 //! the term, so that an election alone marks no node down. Nor does a time in which the leader could not have heard a node: because
-//! nodes had to wait for their registration, or because this process stood still.
+//! nodes had to wait for their registration, or because this process stood still. [`Standstill`] stops the timeout too.
 
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use muster_proto::durable::{LoseNode, NodeBase, ProveNodeDead, ReturnNode, Suspe
 use tokio::time::Instant;
 
 use super::late_nodes::note_partly_silent_jobs;
+use super::standstill::Standstill;
 use super::term::Term;
 use crate::node_sessions::drain_refused;
 use crate::propose::leader_command;
@@ -31,6 +32,7 @@ pub(super) async fn run(term: Term) {
     let mut limit_s = timeout_s(&term);
     let mut awake_since = Instant::now();
     let mut next_node = 0;
+    let mut standstill = Standstill::default();
     loop {
         let wake_at = Instant::now() + term.controller.settings.timers.look_again;
         tokio::time::sleep_until(wake_at).await;
@@ -46,9 +48,11 @@ pub(super) async fn run(term: Term) {
         term.member.sessions.end_slower_than(heartbeat_ms(limit_s));
         next_node = forget_deleted(&term, next_node);
         note_partly_silent_jobs(&term);
+        standstill.look(&term);
+        let limit = Duration::from_secs(limit_s.into());
         // All are proposed at once. One after the other, the last ones would be out of date.
         let mut proposed = Vec::new();
-        for command in due(&term, Duration::from_secs(limit_s.into()), listened).into_iter().chain(proven(&term)) {
+        for command in due(&term, limit, listened, &standstill).into_iter().chain(proven(&term)) {
             if let command::Body::LoseNode(lose) = &command {
                 let suspicion = term.member.local.read(|cluster| cluster.loss_suspicion(lose));
                 if !term.decide(suspicion).await.acts() {
@@ -89,7 +93,7 @@ fn timeout_s(term: &Term) -> u32 {
 }
 
 /// The commands that are due. `listened`: for how long this leader could have heard any node.
-fn due(term: &Term, limit: Duration, listened: Duration) -> Vec<command::Body> {
+fn due(term: &Term, limit: Duration, listened: Duration, standstill: &Standstill) -> Vec<command::Body> {
     let nodes: Vec<_> = term.member.local.read(|cluster| cluster.nodes.iter().cloned().collect());
     let now_ms = term.member.now_ms();
     let level = term.member.local.read(|cluster| cluster.meta().feature_level);
@@ -105,7 +109,8 @@ fn due(term: &Term, limit: Duration, listened: Duration) -> Vec<command::Body> {
         // A node that was set DOWN has to be lost too if it falls silent. Otherwise it would never be fenced.
         let is_lost = node.row.base() == NodeBase::Down
             && (silence < limit || !term.member.local.read(|cluster| cluster.has_unlost_work(node)));
-        let mut verdict = judge(node, Hearing { heard, silence, listened, is_lost }, limit);
+        let counted = standstill.counted(node.index(), silence);
+        let mut verdict = judge(node, Hearing { heard, silence, counted, listened, is_lost }, limit);
         if let Some(command::Body::LoseNode(lose)) = &mut verdict
             && Feature::JobRecovery.is_in(level)
         {
@@ -156,6 +161,8 @@ struct Hearing {
     /// It was heard in this term.
     heard: bool,
     silence: Duration,
+    /// The part of it that counts for `SlurmdTimeout`.
+    counted: Duration,
     /// For how long this leader could have heard any node.
     listened: Duration,
     /// It is DOWN, and no job counts on it.
@@ -165,7 +172,7 @@ struct Hearing {
 /// `SlurmdTimeout=0` never declares a node down.
 fn judge(node: &Node, hearing: Hearing, limit: Duration) -> Option<command::Body> {
     let (index, epoch) = (node.index(), node.row.epoch);
-    let Hearing { heard, silence, listened, is_lost } = hearing;
+    let Hearing { heard, silence, counted, listened, is_lost } = hearing;
     if silence < limit / 3 || limit.is_zero() {
         // A node that was lost early has been silent for less than a third of the limit, and has not returned.
         let back = heard
@@ -173,7 +180,7 @@ fn judge(node: &Node, hearing: Hearing, limit: Duration) -> Option<command::Body
             && silence < Duration::from_millis(heartbeat_ms(limit.as_secs() as u32).into());
         return back.then_some(command::Body::ReturnNode(ReturnNode { node: index, epoch }));
     }
-    if silence.min(listened) >= limit && !is_lost {
+    if counted.min(listened) >= limit && !is_lost {
         let why = NOT_RESPONDING.to_owned();
         return Some(command::Body::LoseNode(LoseNode { node: index, epoch, why, ..LoseNode::default() }));
     }
@@ -203,7 +210,8 @@ mod tests {
         limit: Duration,
         heard: bool,
     ) -> Option<command::Body> {
-        super::judge(node, Hearing { heard, silence, listened, is_lost: node.row.base() == NodeBase::Down }, limit)
+        let is_lost = node.row.base() == NodeBase::Down;
+        super::judge(node, Hearing { heard, silence, counted: silence, listened, is_lost }, limit)
     }
 
     #[test]

@@ -40,6 +40,7 @@ mod schedule;
 mod silence;
 mod stalls;
 mod standby;
+mod standstill;
 mod state_check;
 mod summon;
 mod term;

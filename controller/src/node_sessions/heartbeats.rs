@@ -252,6 +252,11 @@ impl NodeHeartbeats {
         nodes.filter(|node| all.silence(*node, now).is_some_and(|(_, silence)| silence >= least)).collect()
     }
 
+    /// Whether a frame of any node has arrived `within` this time.
+    pub(crate) fn has_heard_any(&self, within: Duration) -> bool {
+        self.lock().nodes.values().any(|heartbeat| heartbeat.at.elapsed() < within)
+    }
+
     pub(crate) fn set_partly_silent(&self, sluids: BTreeSet<u64>) {
         self.lock().partly_silent = Arc::new(sluids);
     }

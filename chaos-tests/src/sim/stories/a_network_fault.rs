@@ -1,8 +1,8 @@
-//! The controllers lose contact to all nodes at once. These are more than the storm guard allows, so none is fenced, and
+//! The controllers lose contact to three nodes at once. These are more than the storm guard allows, so none is fenced, and
 //! none is fenced while they return.
 //!
-//! It ends this way with 38 of the seeds 1 to 40. With the others, one node waits longer than `FenceRetry` for the
-//! answer to a lost message: the simulated network does not repeat messages, as TCP does.
+//! With a few seeds, one node waits longer than `FenceRetry` for the answer to a lost message: the simulated network does
+//! not repeat messages, as TCP does.
 
 use super::{Devices, Manner, PLAIN, Story, What, fault};
 
@@ -14,9 +14,23 @@ pub(super) const STORY: Story = Story {
         fault(1_500, 11_000, What::CutNode(0)),
         fault(1_500, 11_000, What::CutNode(1)),
         fault(1_500, 11_000, What::CutNode(2)),
-        fault(1_500, 11_000, What::CutNode(3)),
     ],
     must_reach: &["nodes lost", "fences held back", "fences cancelled"],
     must_not_reach: &["strikes", "strikes on a boot that nobody fences"],
     ..PLAIN
+};
+
+/// The leader hears no node, so `SlurmdTimeout` stands still.
+pub(super) const ALL_NODES: Story = Story {
+    name: "all-nodes-are-silent",
+    faults: &[
+        fault(1_500, 11_000, What::CutNode(0)),
+        fault(1_500, 11_000, What::CutNode(1)),
+        fault(1_500, 11_000, What::CutNode(2)),
+        fault(1_500, 11_000, What::CutNode(3)),
+    ],
+    lasting: true,
+    must_reach: &["nodes cut off"],
+    must_not_reach: &["nodes lost"],
+    ..STORY
 };

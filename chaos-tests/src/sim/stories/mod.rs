@@ -98,7 +98,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 58] = [
+pub const ALL: [&Story; 59] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_job_that_recovers::SILENT_NODE,
@@ -117,6 +117,7 @@ pub const ALL: [&Story; 58] = [
     &a_leader_without_a_route_to_bmcs::ONE_WAY,
     &a_leader_without_a_route_to_bmcs::LEADER_DIES,
     &a_network_fault::STORY,
+    &a_network_fault::ALL_NODES,
     &a_node_lost_as_it_returns::STORY,
     &a_power_cut_as_logs_are_purged::STORY,
     &a_power_cut_between_rows_and_log::STORY,

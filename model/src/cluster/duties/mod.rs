@@ -8,4 +8,5 @@ pub(crate) mod fences;
 mod power;
 mod readings;
 pub(crate) mod reservations;
+mod sleepers;
 mod triggers;

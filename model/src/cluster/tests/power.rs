@@ -2,7 +2,7 @@
 
 use muster_proto::durable::power::State;
 use muster_proto::durable::{
-    AdvancePower, EndAdoption, FinishCall, NodeBase, RecordNodeHealth, RegisterNode, UpdateNode, command::Body,
+    AdvancePower, EndAdoption, FinishCall, JobSpec, NodeBase, RecordNodeHealth, RegisterNode, UpdateNode, command::Body,
 };
 use proptest::prelude::*;
 
@@ -49,6 +49,29 @@ fn node(scene: &Scene, index: u32) -> &Node {
 fn set(scene: &mut Scene, names: &str, state: &str) -> Outcome {
     let (names, state, reason) = (names.into(), state.into(), Some("why".into()));
     scene.client(0, Body::UpdateNode(UpdateNode { names, state, reason, ..UpdateNode::default() }))
+}
+
+#[test]
+fn sleeping_nodes_replace_a_node_only_if_they_could_take_all_its_jobs() {
+    let is_replaceable = |jobs: &[fn(&mut JobSpec)], awake: &str| {
+        let mut scene = site(&format!("SuspendExcNodes={awake}\n"));
+        for (at, change) in (0..).zip(jobs) {
+            scene.run(changed(batch(), change), &[(0, 1 << at)]);
+        }
+        calls_after(&mut scene, 100);
+        advance(&mut scene, 30);
+        !scene.cluster.replaceable_by_sleepers(&[node(&scene, 0)]).is_empty()
+    };
+    let plain: fn(&mut JobSpec) = |_| ();
+    let not_again: fn(&mut JobSpec) = |spec| spec.requeue = Some(false);
+    let fast: fn(&mut JobSpec) = |spec| spec.request.features = "fast".into();
+    let named: fn(&mut JobSpec) = |spec| spec.request.required_nodes = "n1".into();
+    assert!(is_replaceable(&[plain, fast], "n1"));
+    assert!(!is_replaceable(&[plain], "n[1-4]"), "no node sleeps");
+    assert!(!is_replaceable(&[], "n1"), "no job would gain");
+    assert!(!is_replaceable(&[plain, not_again], "n1"));
+    assert!(!is_replaceable(&[fast], "n[1-2]"), "only slow nodes sleep");
+    assert!(!is_replaceable(&[named], "n1"));
 }
 
 fn waiting_on(scene: &mut Scene, index: u32) -> u64 {

@@ -1,0 +1,41 @@
+//! Whether nodes that power saving has switched off could take the jobs of others.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::Job;
+use crate::cluster::tables::node::Node;
+use crate::inventory::Inventory;
+use crate::placement::request::ResourceRequest;
+use crate::placement::{choice, idle};
+use crate::resources::BitSet;
+
+impl Cluster {
+    /// The indexes of those `nodes` that have jobs, each of which may be requeued and fits on the sleeping nodes of its partition.
+    pub fn replaceable_by_sleepers(&self, nodes: &[&Node]) -> BTreeSet<u32> {
+        let inventory = self.inventory();
+        let asleep = self.nodes.iter().filter(|node| !node.is_awake() && node.is_usable());
+        let sleepers: BitSet = asleep.filter_map(|node| inventory.position_of(node.index())).collect();
+        if sleepers.is_empty() {
+            return BTreeSet::new();
+        }
+        let mut known = BTreeMap::new();
+        let mut can_move = |sluid: &u64| {
+            let Some(job) = self.jobs.get(*sluid).filter(|job| job.may_requeue()) else { return false };
+            let Some(allocation) = job.live_attempt().and_then(|it| it.allocation.as_ref()) else { return false };
+            let class = known.entry((job.interned().class_number, allocation.partition.as_str()));
+            *class.or_insert_with(|| fits_on(job, &allocation.partition, &sleepers, &inventory))
+        };
+        let busy = nodes.iter().filter(|node| !node.allocations.is_empty());
+        busy.filter(|node| node.allocations.keys().all(&mut can_move)).map(|node| node.index()).collect()
+    }
+}
+
+fn fits_on(job: &Job, partition: &str, positions: &BitSet, inventory: &Inventory) -> bool {
+    let Some(partition) = inventory.partitions.get(partition) else { return false };
+    let Ok(request) = ResourceRequest::of_class(&job.interned().class, partition, inventory) else { return false };
+    let capacities = idle::type_capacities(&request, inventory);
+    let mut candidates = idle::idle_candidates(&request, inventory, partition, &capacities);
+    candidates.retain(|(position, _)| positions.contains(*position));
+    choice::choose(&request, inventory, &candidates).is_some()
+}
