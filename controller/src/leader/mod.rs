@@ -6,6 +6,7 @@
 //!
 //! No duty keeps what the next leader would need.
 
+mod absent_nodes;
 mod buffer_call;
 mod buffers;
 mod calls;

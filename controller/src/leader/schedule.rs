@@ -12,6 +12,7 @@ use muster_proto::durable::{CommitPlan, command};
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::time::Instant;
 
+use super::absent_nodes::AbsentNodes;
 use super::term::Term;
 use super::wake::{Wake, WakeReason};
 use crate::context::ReplicaContext;
@@ -31,14 +32,21 @@ pub(super) async fn run(term: Term, mut standing: Standing) {
     let timers = term.controller.settings.timers.clone();
     let mut wake = Wake::new(term.member.local.replica.events(), timers.look_again);
     let mut estimated = Estimated::default();
+    let mut absent = AbsentNodes::default();
     loop {
         let is_first = estimated.at.is_none();
-        let Cycle { took, again } = cycle(&term, &mut estimated, &mut standing).await;
+        let Cycle { took, again } = cycle(&term, &mut estimated, &mut standing, &mut absent).await;
         // The first plan of a term sorts the whole queue. A pause for that would only prolong the failover.
         let took = if is_first { Duration::ZERO } else { took };
         let ended = Instant::now();
         if !again {
-            wait(&term, &mut wake, &standing, ended, estimated.interval).await;
+            // An awaited node may also be heard again in its old session, or turn out not to return.
+            let interval = if absent.are_awaited() { Duration::ZERO } else { estimated.interval };
+            tokio::select! {
+                biased;
+                () = wait(&term, &mut wake, &standing, ended, interval) => {}
+                () = term.member.sessions.awaited_arrived.notified() => {}
+            }
         }
         // Submits that come together are planned together.
         let pause = (took * PAUSE_TIMES).clamp(timers.schedule_rest, PAUSE_MAX);
@@ -87,7 +95,7 @@ struct Cycle {
     again: bool,
 }
 
-async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing) -> Cycle {
+async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing, absent: &mut AbsentNodes) -> Cycle {
     let mut took = read(&term.member, standing).await;
     let started = Instant::now();
     for (sluid, why) in standing.leave_out_refused() {
@@ -98,13 +106,19 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing) 
         );
     }
     if standing.has_nothing_to_do() {
+        *absent = AbsentNodes::default();
         return Cycle { took, again: false };
     }
     let config = term.member.local.read(|cluster| cluster.config().cloned());
     let limits = config.map_or_else(Limits::default, |config| Limits::of(&config));
     estimated.interval = Duration::from_secs(limits.bf_interval_s.into());
     let limits = Limits { estimates: estimated.is_due(), ..limits };
+    absent.avoid(term, standing);
     let mut plan = compute(&term.member, || standing.plan(&limits));
+    let has_waited = absent.are_awaited();
+    absent.withhold(term, &mut plan);
+    // The next cycle knows which nodes to avoid.
+    let begins_to_wait = absent.are_awaited() && !has_waited;
     took += started.elapsed();
     if limits.estimates {
         (estimated.at, estimated.took) = (Some(Instant::now()), took);
@@ -113,13 +127,13 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing) 
     let wall_ms = (term.controller.platform.wall_ms)();
     term.controller.counters.last_cycle_ms.store(wall_ms, std::sync::atomic::Ordering::Relaxed);
     if plan.placements.is_empty() && plan.waiting_jobs.is_empty() && plan.preempts.is_empty() && plan.moves.is_empty() {
-        return Cycle { took, again: false };
+        return Cycle { took, again: begins_to_wait };
     }
     trace_backfill(term, &plan);
     plan.pass_us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
     let full = plan.placements.len() >= limits.max_placements || plan.waiting_jobs.len() >= limits.max_waiting_jobs;
     let refused = commit(term, plan).await;
-    let again = refused.as_ref().is_some_and(|refused| full || !refused.is_empty());
+    let again = refused.as_ref().is_some_and(|refused| full || begins_to_wait || !refused.is_empty());
     standing.note_refused(refused.unwrap_or_default());
     Cycle { took, again }
 }

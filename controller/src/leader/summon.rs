@@ -1,8 +1,8 @@
 //! Calls the nodes that have not found this leader. If the last leader's host fell silent, their sessions stay open
 //! until several heartbeats are missing.
 //!
-//! After most elections the nodes come by themselves. So only those with work are called at once, and the others when
-//! their first heartbeat is overdue.
+//! After most elections the nodes come by themselves. So only those that have work, or for which a job waits, are called at once,
+//! and the others when their first heartbeat is overdue.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -42,7 +42,8 @@ pub(super) async fn run(term: Term) {
         sleep(PAUSE).await;
         term.member.sessions.nodes().iter().for_each(|node| _ = absent.remove(node));
         let is_overdue = began.elapsed() >= Duration::from_millis(overdue_ms.into());
-        let is_due = |node: &Node| is_overdue || !node.allocations.is_empty();
+        let awaited = term.member.sessions.awaited();
+        let is_due = |node: &Node| is_overdue || !node.allocations.is_empty() || awaited.contains(&node.index());
         let due: Vec<u32> = term.member.local.read(|cluster| {
             absent.extract_if(.., |node| cluster.nodes.get(*node).is_none_or(|node| is_due(node))).collect()
         });

@@ -48,6 +48,8 @@ pub(crate) struct NodeSessions {
     sessions: Mutex<OpenSessions>,
     /// A node has opened a session, and may need orders.
     pub(crate) arrived: Notify,
+    /// A node for which a start waits has opened a session.
+    pub(crate) awaited_arrived: Notify,
 }
 
 #[derive(Debug, Default)]
@@ -56,6 +58,8 @@ struct OpenSessions {
     links: BTreeMap<u32, NodeLink>,
     /// Nodes that opened a session since the last call of [`NodeSessions::take_newcomers`]. Ten thousand may come at once.
     newcomers: BTreeSet<u32>,
+    /// Nodes for whose session the start of a job waits.
+    awaited: BTreeSet<u32>,
     last_number: u64,
 }
 
@@ -151,6 +155,9 @@ impl NodeSessions {
         if let Some(older) = open.links.insert(node, link) {
             older.ended.send_replace(true);
         }
+        if open.awaited.contains(&node) {
+            self.awaited_arrived.notify_one();
+        }
         drop(open);
         self.arrived.notify_one();
         (number, end)
@@ -209,6 +216,25 @@ impl NodeSessions {
 
     pub(crate) fn link(&self, node: u32) -> Option<NodeLink> {
         self.sessions.lock().expect("no holder of this lock panics").links.get(&node).cloned()
+    }
+
+    /// The epoch with which `node` has opened its session.
+    pub(crate) fn epoch(&self, node: u32) -> Option<u64> {
+        self.sessions.lock().expect("no holder of this lock panics").links.get(&node).map(|link| link.epoch)
+    }
+
+    /// Starts of jobs wait for these nodes from now on. One of them may have come since the caller has looked.
+    pub(crate) fn set_awaited(&self, nodes: BTreeSet<u32>) {
+        let mut open = self.sessions.lock().expect("no holder of this lock panics");
+        if nodes.difference(&open.awaited).any(|node| open.links.contains_key(node)) {
+            self.awaited_arrived.notify_one();
+        }
+        open.awaited = nodes;
+    }
+
+    /// Nodes for whose session the start of a job waits.
+    pub(crate) fn awaited(&self) -> BTreeSet<u32> {
+        self.sessions.lock().expect("no holder of this lock panics").awaited.clone()
     }
 
     /// Nodes with a session, ascending.

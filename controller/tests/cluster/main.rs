@@ -3,6 +3,7 @@
 // A panic in a helper function should fail the test.
 #![allow(clippy::unwrap_used)]
 
+mod absent_nodes;
 mod accounting;
 mod closed_port;
 mod damaged_rows;

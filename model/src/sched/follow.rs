@@ -390,12 +390,7 @@ fn waiting(priorities: &Priorities, class: Option<i64>, now_ms: u64, record: &Jo
         tasks: record.job.is_array().then(|| row.pending_tasks.clone()),
         array_job_id: row.array_job_id,
         immediate: record.job.spec().timing.immediate,
-        shown: Shown {
-            reason: row.reason,
-            detail: row.reason_detail.clone(),
-            estimated_start_ms: row.estimated_start_ms,
-            estimated_nodes: row.estimated_nodes.clone(),
-        },
+        shown: Shown::of(row),
     }
 }
 

@@ -19,6 +19,7 @@
 //! | `prepared`, `start_now`, `class_plan`, `block_plan`, `shape` | where a job can start now, and where and when later |
 //! | `het` | heterogeneous jobs |
 //! | `restart` | jobs that start again on their own nodes after a fault |
+//! | `absent` | nodes that have no session with the leader |
 //! | `scopes` | the nodes that jobs of a partition or a reservation may get |
 //! | `contender`, `contest`, `candidates`, `preempt`, `share` | jobs that preempt others or share their cores |
 //! | `pending_reason`, `never`, `reserved_reason`, `refusals` | why a job waits |
@@ -28,6 +29,7 @@
 //! next leader. The same state always gives the same plan: the scheduler uses only integers and ordered maps, and no
 //! clock.
 
+mod absent;
 mod account_limits;
 mod amounts;
 mod availability;
@@ -73,6 +75,7 @@ pub(crate) mod testing;
 #[cfg(test)]
 mod tests;
 
+pub use absent::withhold_starts;
 pub use follow::Update;
 pub use limits::Limits;
 pub use plan_shares::ShareLimits;

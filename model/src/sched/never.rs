@@ -86,8 +86,7 @@ fn why_never(pool: &Pool, prepared: &Prepared, partition: &InventoryPartition) -
     let named =
         !request.required.is_empty() || request.constraint.names().next().is_some() || missing.len() == all.len();
     if named {
-        let detail = format!("{}, UnavailableNodes:{}", Reason::ReqNodeNotAvail, pool.inventory.fold(missing));
-        PendingReason { detail, ..PendingReason::of(Reason::ReqNodeNotAvail) }
+        PendingReason::unavailable(&pool.inventory.fold(missing))
     } else {
         PendingReason { detail: NODES_DOWN.to_owned(), ..PendingReason::of(Reason::Resources) }
     }

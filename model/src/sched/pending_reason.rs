@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::state::Reason;
-use muster_proto::durable::WaitingJob;
+use muster_proto::durable::{JobRow, WaitingJob};
 
 use crate::policy::Denial;
 
@@ -21,6 +21,15 @@ pub(crate) struct Shown {
 }
 
 impl Shown {
+    pub(super) fn of(row: &JobRow) -> Self {
+        Self {
+            reason: row.reason,
+            detail: row.reason_detail.clone(),
+            estimated_start_ms: row.estimated_start_ms,
+            estimated_nodes: row.estimated_nodes.clone(),
+        }
+    }
+
     /// Most waiting jobs wait for their turn. Their rows say so from the beginning.
     pub(super) fn usual() -> Self {
         Self { reason: Reason::Priority.code().into(), ..Self::default() }
@@ -40,6 +49,12 @@ pub(super) struct PendingReason {
 impl PendingReason {
     pub(super) fn of(reason: Reason) -> Self {
         Self { reason, ..Self::default() }
+    }
+
+    /// The job needs the nodes of this host list.
+    pub(super) fn unavailable(nodes: &str) -> Self {
+        let detail = format!("{}, UnavailableNodes:{nodes}", Reason::ReqNodeNotAvail);
+        Self { detail, ..Self::of(Reason::ReqNodeNotAvail) }
     }
 
     /// The planner would start the job, but apply refused it.

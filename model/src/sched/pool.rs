@@ -267,6 +267,8 @@ pub(super) struct Pool {
     pub(super) heat: Heat,
     /// With `max_powered_nodes`: positions of the nodes that count for it.
     pub(super) powered: BTreeSet<u32>,
+    /// Positions of the nodes that jobs get last.
+    pub(super) avoided: BitSet,
     pub(super) now: Time,
     pub(super) due: BTreeSet<(Time, u32)>,
     /// Positions with planned starts.
@@ -317,6 +319,9 @@ impl Pool {
         if nodes.open.iter().any(|position| sleep_rank(position) != 0) {
             let weight = |position: &u32| self.inventory.node(*position).weight;
             nodes.open.chunk_by_mut(|a, b| weight(a) == weight(b)).for_each(|equal| equal.sort_by_key(sleep_rank));
+        }
+        if !self.avoided.is_empty() {
+            nodes.open.sort_by_key(|position| self.rank(*position));
         }
         self.sort_coolest_first(&mut nodes.open);
         nodes

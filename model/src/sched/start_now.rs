@@ -97,6 +97,9 @@ impl Pool {
 
     /// Jobs get the nodes with the lowest rank.
     pub(super) fn rank(&self, position: u32) -> (u32, u8) {
+        if self.avoided.contains(position) {
+            return (u32::MAX, u8::MAX);
+        }
         (self.inventory.node(position).weight, self.nodes[position as usize].sleep_rank)
     }
 

@@ -1,5 +1,6 @@
 //! Scenarios for each guarantee, command by command.
 
+mod absent_nodes;
 mod accounting;
 mod adoption;
 mod age;
