@@ -1,6 +1,7 @@
 //! The faults of a run and their times, which follow from the seed.
 
 use super::bad_day;
+use super::bmc::BmcLink;
 use super::chance::{Dice, mixed};
 use super::links::{self, Host};
 use super::site::Shape;
@@ -43,6 +44,8 @@ pub(crate) enum What {
     Flap(usize, usize),
     /// The link from the first host to the second loses packets.
     CutLink(Host, Host, Loss),
+    /// The link between a controller and all fence devices loses packets.
+    CutBmcs(Host, BmcLink),
     /// Clients cannot reach one controller.
     CutLogin(usize),
     /// The leader's messages to clients are lost, but not in the other direction. Clients repeat
@@ -141,6 +144,7 @@ impl What {
             What::Flap(..) => "links that flap",
             What::CutLink(.., Loss::All) => "links cut",
             What::CutLink(.., Loss::Large) => "links that lose large packets",
+            What::CutBmcs(..) => "links to fence devices cut",
             What::CutLogin(_) => "clients cut off",
             What::MuteLeader => "leaders without a voice",
             What::RebootNode(_) => "node reboots",

@@ -121,6 +121,7 @@ pub const STATES: &[&str] = &[
     // With cut links.
     "links cut",
     "links that lose large packets",
+    "links to fence devices cut",
     DIRECT_AGAIN,
     RELAYED_SESSIONS,
     // With a restore.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use turmoil::Sim;
 
+use super::bmc::BmcLink;
 use super::calm::Calm;
 use super::chance::Dice;
 use super::faults::{Fault, What};
@@ -26,6 +27,7 @@ pub(super) enum Undo {
     Hear(Vec<(String, String)>),
     Release(Vec<(String, String)>),
     RepairLink(usize),
+    RepairBmcs(String),
     NormalNet,
     NormalLink(String, String),
     NormalDisk(String),
@@ -219,6 +221,7 @@ impl Storm {
             }
             Undo::Release(pairs) => pairs.iter().for_each(|(one, other)| sim.release(one.as_str(), other.as_str())),
             Undo::RepairLink(cut) => self.world.links.repair(*cut, now_ms),
+            Undo::RepairBmcs(controller) => self.world.bmcs.set_link(controller, None, BmcLink::Up),
             Undo::Nothing => {}
             Undo::NormalNet => sim.set_max_message_latency(Duration::from_millis(LATENCY_MS_MAX)),
             Undo::NormalLink(one, other) => {

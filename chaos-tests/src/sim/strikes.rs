@@ -45,6 +45,11 @@ impl Storm {
                 let (from, to) = (self.host(from, leader.as_ref()), self.host(to, leader.as_ref()));
                 vec![Undo::RepairLink(self.world.links.cut(from, to, loss, now_ms))]
             }
+            What::CutBmcs(controller, link) => {
+                let controller = self.host(controller, leader.as_ref());
+                self.world.bmcs.set_link(&controller, None, link);
+                vec![Undo::RepairBmcs(controller)]
+            }
             What::MuteLeader => leader.into_iter().map(|name| silence(sim, vec![(name, LOGIN.to_owned())])).collect(),
             What::CutLogin(one) => vec![self.part(sim, vec![(LOGIN.to_owned(), all[one].clone())])],
             What::MuteNode(node) => vec![silence(sim, pairs(&self.node(node), all.iter()))],

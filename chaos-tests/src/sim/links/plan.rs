@@ -1,6 +1,7 @@
 //! Which links a run cuts, and when.
 
 use crate::oracle::links::Loss;
+use crate::sim::bmc::BmcLink;
 use crate::sim::chance::Dice;
 use crate::sim::faults::{Fault, What};
 use crate::sim::site::Shape;
@@ -62,6 +63,11 @@ pub(in crate::sim) fn plan(seed: u64, shape: &Shape, faults: LinkFaults) -> Vec<
                 for _ in 0..dice.between(2, all.len() as u64 / 3) {
                     planned.push(fault(round, all[dice.index(all.len())]));
                 }
+                if shape.fencing {
+                    let link = if dice.once_in(2) { BmcLink::Cut } else { BmcLink::OneWay };
+                    let controller = controllers(shape)[dice.index(shape.replicas)];
+                    planned.push(fault(round, What::CutBmcs(controller, link)));
+                }
             }
             planned
         }
@@ -72,9 +78,13 @@ fn start_ms(round: usize) -> u64 {
     FIRST_MS + round as u64 * ROUND_MS
 }
 
+fn controllers(shape: &Shape) -> Vec<Host> {
+    std::iter::once(Host::Leader).chain((0..shape.replicas - 1).map(Host::Follower)).collect()
+}
+
 fn all_cuts(shape: &Shape) -> Vec<What> {
-    let mut hosts = vec![Host::Leader, Host::Login];
-    hosts.extend((0..shape.replicas - 1).map(Host::Follower));
+    let mut hosts = controllers(shape);
+    hosts.push(Host::Login);
     hosts.extend((0..shape.nodes).map(Host::Node));
     let mut cuts = Vec::new();
     for loss in [Loss::All, Loss::Large] {
