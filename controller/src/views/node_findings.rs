@@ -18,6 +18,9 @@ use crate::services::health::severity;
 /// A node that has missed so many heartbeats is silent. One that changes its path is back by then.
 const MISSED_BEATS: u32 = 3;
 
+/// A try that has failed at one controller is told for so long after the end of its fence, because another try soon succeeds.
+const FAILED_FENCE_TOLD_MS: u64 = 600_000;
+
 /// How the leader hears one node.
 #[derive(Clone, Debug, PartialEq)]
 enum Path {
@@ -49,7 +52,26 @@ pub(crate) fn node_findings(controller: &ControllerContext, member: &ReplicaCont
     if lease_terms(member).is_some_and(|terms| terms.freezes) {
         findings.push(finding(Kind::Frozen, &names(&|node| may_be_frozen(member, node)), ""));
     }
+    findings.extend(failed_fences(member));
     findings.retain(|finding| finding.count > 0);
+    findings
+}
+
+fn failed_fences(member: &ReplicaContext) -> Vec<NodeFinding> {
+    let since_ms = member.now_ms().saturating_sub(FAILED_FENCE_TOLD_MS);
+    let mut nodes_by_caller: BTreeMap<u64, BTreeSet<String>> = BTreeMap::new();
+    member.local.read(|cluster| {
+        for row in cluster.fences.iter().filter(|row| row.ended_ms == 0 || row.ended_ms > since_ms) {
+            for caller in &row.failed_callers {
+                nodes_by_caller.entry(*caller).or_default().insert(row.node_name.clone());
+            }
+        }
+    });
+    let mut findings = Vec::new();
+    for (caller, nodes) in nodes_by_caller {
+        let names: Vec<&str> = nodes.iter().map(String::as_str).collect();
+        findings.push(finding(Kind::FenceFailed, &names, &member.name_of(caller)));
+    }
     findings
 }
 

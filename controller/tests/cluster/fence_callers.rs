@@ -7,8 +7,11 @@ use bytes::Bytes;
 use muster_channel::{BoxFuture, seal};
 use muster_controller::{Controller, FenceAction, FenceAgents, FenceCall, FenceSaid, Settings, Timers};
 use muster_proto::durable::{RegisterNode, RequestFence, UpdateNode};
+use muster_proto::wire::node_finding::Kind;
 use muster_proto::wire::replica_client::ReplicaClient;
-use muster_proto::wire::{CallFenceAgents, Claim, FenceResult, MonotonicTime, OpenReplica, RaftFrame, request};
+use muster_proto::wire::{
+    CallFenceAgents, Claim, FenceResult, ListReplicas, MonotonicTime, OpenReplica, RaftFrame, reply, request,
+};
 use muster_raft_store::MemoryDisk;
 use prost::Message;
 
@@ -87,11 +90,18 @@ async fn the_one_controller_that_reaches_the_bmc_switches_the_node_off_and_on() 
         with_agents(base, "FenceRetry=1\nNodeName=n1 Agent=/bmc Timeout=1 Action=reboot\n", &orders, trouble)
     })
     .await;
-    fence_n1(&three.controllers[three.leader().await]).await;
+    let leader = &three.controllers[three.leader().await];
+    fence_n1(leader).await;
     until_ordered(&orders, FenceAction::On).await;
     let mut orders = orders.lock().unwrap().clone();
     orders.dedup();
     assert_eq!(orders, [("c".to_owned(), FenceAction::Off), ("c".to_owned(), FenceAction::On)]);
+
+    let answer = call(&client(0, leader), request::Body::ListReplicas(ListReplicas {})).await;
+    let reply::Body::Replicas(list) = answer else { panic!("{answer:?}") };
+    let mut failed = list.node_findings.iter().filter(|finding| finding.kind() == Kind::FenceFailed);
+    assert!(failed.clone().all(|finding| finding.nodes == "n1" && finding.peer != "c"), "{list:?}");
+    assert!(failed.any(|finding| finding.peer == "a"), "{list:?}");
     three.stop().await;
 }
 
