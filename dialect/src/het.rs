@@ -1,5 +1,4 @@
-//! Heterogeneous jobs: the options that components share, and their variables. Source: Slurm's page "Heterogeneous Job
-//! Support".
+//! The variables of heterogeneous jobs. Source: Slurm's page "Heterogeneous Job Support".
 
 /// Components of a heterogeneous job or step, as in Slurm.
 pub const COMPONENTS_MAX: u32 = 128;
@@ -7,21 +6,9 @@ pub const COMPONENTS_MAX: u32 = 128;
 /// The variables with the number of components. Slurm still sets the older names with `PACK`.
 pub const SIZE: [&str; 2] = ["SLURM_HET_SIZE", "SLURM_PACK_SIZE"];
 
-const PROPAGATED: &str = "account acctg-freq begin chdir clusters comment deadline delay-boot dependency disable-status \
-    distribution error exclude export export-file get-user-env hold ignore-pbs immediate input job-name \
-    kill-on-bad-exit kill-on-invalid-dep label mcs-label mem mpi nice no-kill no-requeue open-mode output parsable \
-    priority propagate qos quiet quit-on-interrupt reboot requeue reservation signal slurmd-debug task-epilog \
-    task-prolog test-only time time-min uid unbuffered verbose wait wait-all-nodes wckey";
-
 /// Variables that are the same for all components, or have another name that is set for each.
 const COMMON: &str = "CLUSTER_NAME JOBID JOB_DEPENDENCY JOB_END_TIME JOB_GID JOB_START_TIME JOB_UID JOB_USER NNODES \
     NODELIST RESTART_COUNT SUBMIT_DIR SUBMIT_HOST";
-
-/// Whether an option of one component also holds for those after it.
-#[must_use]
-pub fn is_propagated(option: &str) -> bool {
-    PROPAGATED.split(' ').any(|name| name == option)
-}
 
 /// What ends the names of the variables of a component.
 #[must_use]

@@ -30,6 +30,15 @@ pub struct Field<R: Record> {
     pub(crate) shown: Option<&'static str>,
     /// Only in the table of jobs.
     pub(crate) history: Option<InHistory>,
+    /// Only in the table of jobs.
+    pub(crate) scripts: InScripts,
+}
+
+/// The members of `job_rec` that have the value of a column.
+#[derive(Clone, Copy)]
+pub(crate) struct InScripts {
+    pub(crate) names: &'static [&'static str],
+    pub(crate) is_number: bool,
 }
 
 /// The column of sacct that has the same value for a job, and none for a step.
@@ -43,7 +52,19 @@ pub(crate) struct InHistory {
 impl<R: Record> Field<R> {
     /// A field of which nothing is known where there is no value.
     pub(crate) const fn new(letter: Option<char>, name: &'static str, header: &'static str, take: R::Take) -> Self {
-        Self { name, letter, header, absent: "N/A", usual: false, take, json: None, shown: None, history: None }
+        let scripts = InScripts { names: &[], is_number: false };
+        Self {
+            name,
+            letter,
+            header,
+            absent: "N/A",
+            usual: false,
+            take,
+            json: None,
+            shown: None,
+            history: None,
+            scripts,
+        }
     }
 
     /// Sets another text for a missing value.

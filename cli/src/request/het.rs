@@ -3,7 +3,7 @@
 use muster_dialect::jobid::JobSpec as JobId;
 use muster_dialect::options::{Found, Parsed, Table};
 use muster_dialect::{errno, het};
-use muster_fields::request::{OptionError, exclude_across};
+use muster_fields::request::{OptionError, by_option, exclude_across};
 use muster_proto::durable::{JobSpec, JobTarget};
 use muster_proto::wire::{JobInfo, ListJobs};
 
@@ -47,7 +47,8 @@ pub(crate) fn propagate(components: &mut [Parsed], script: &[Parsed]) {
     for at in 1..components.len() {
         let has = |name: &str| components[at].has(name) || script.get(at).is_some_and(|lines| lines.has(name));
         let is_replaced = |name: &str| has(name) || (name == "mem" && (has("mem-per-cpu") || has("mem-per-gpu")));
-        let is_kept = |found: &&Found| het::is_propagated(found.means()) && !is_replaced(found.means());
+        let is_inherited = |name: &str| by_option(name).is_some_and(|row| row.is_inherited);
+        let is_kept = |found: &&Found| is_inherited(found.means()) && !is_replaced(found.means());
         let kept: Vec<Found> = components[at - 1].options.iter().filter(is_kept).cloned().collect();
         components[at].options.splice(..0, kept);
     }

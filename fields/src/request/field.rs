@@ -5,6 +5,7 @@ use muster_dialect::options::{Opt, Takes};
 use muster_proto::durable::{JobField, JobSpec, UpdateJob};
 
 use super::json_form::JsonForm;
+use super::lua_member::LuaMember;
 use super::option_error::{OptionError, count};
 
 /// The commands that have an option are a set of these bits.
@@ -46,6 +47,24 @@ pub struct RequestField {
     update: Option<Update>,
     /// Its member in a job's description of the REST API.
     pub(super) json: Option<(&'static str, JsonForm)>,
+    /// Its member of `job_desc`, if that is a plain text or count.
+    pub(super) lua: Option<LuaMember>,
+    /// In a heterogeneous job, it also holds for the later components.
+    pub is_inherited: bool,
+    pub spelling: Spelling,
+}
+
+/// What `cli_filter.lua` reads for an option. Scripts compare with the texts of Slurm 26.05, however odd.
+#[derive(Clone, Copy)]
+pub struct Spelling {
+    /// If the option was not given. `None`: nil.
+    pub absent: Option<&'static str>,
+    /// If it was given without a value.
+    pub bare: &'static str,
+    /// The value is printed as a time limit.
+    pub is_limit: bool,
+    /// It is not `invalid-context` in a command that lacks the option.
+    pub is_in_any_context: bool,
 }
 
 /// The type of a value, with its place in the job.
@@ -129,6 +148,9 @@ impl RequestField {
             keys: &[],
             update: None,
             json: None,
+            lua: None,
+            is_inherited: false,
+            spelling: Spelling { absent: None, bare: "set", is_limit: false, is_in_any_context: false },
         }
     }
 
@@ -160,6 +182,34 @@ impl RequestField {
 
     pub(super) const fn json(self, key: &'static str, form: JsonForm) -> Self {
         Self { json: Some((key, form)), ..self }
+    }
+
+    pub(super) const fn lua(self, member: LuaMember) -> Self {
+        Self { lua: Some(member), ..self }
+    }
+
+    pub(super) const fn inherited(self) -> Self {
+        Self { is_inherited: true, ..self }
+    }
+
+    pub(super) const fn spelt_if_absent(mut self, text: &'static str) -> Self {
+        self.spelling.absent = Some(text);
+        self
+    }
+
+    pub(super) const fn spelt_if_bare(mut self, text: &'static str) -> Self {
+        self.spelling.bare = text;
+        self
+    }
+
+    pub(super) const fn spelt_as_limit(mut self) -> Self {
+        self.spelling.is_limit = true;
+        self
+    }
+
+    pub(super) const fn in_any_context(mut self) -> Self {
+        self.spelling.is_in_any_context = true;
+        self
     }
 
     /// `scontrol update` takes the value as the option does.

@@ -11,6 +11,7 @@ use super::option_error::{OptionError, count};
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("cpus-per-gpu", Required).about("n", "CPUs for each GPU"))
+        .spelt_if_absent("0")
         .variables(&["SBATCH_CPUS_PER_GPU", "SALLOC_CPUS_PER_GPU", "SLURM_CPUS_PER_GPU"])
         .count(|job| &mut job.request.options_mut().cpus_per_gpu),
     option(ALL, Opt::short('G', "gpus", Required).about("[type:]n", "GPUs of the whole job"))
@@ -33,9 +34,11 @@ pub(super) const FIELDS: &[RequestField] = &[
         .parsed(|job, input| set_list(&mut job.request.tres_per_node, input))
         .update_with(&["Gr[es]", "TresPerN[ode]"], update_list),
     option(ALL, Opt::long("gres-flags", Required).about("flags", "how generic resources and cores go together"))
+        .spelt_if_absent("unset")
         .variables(&["SBATCH_GRES_FLAGS", "SALLOC_GRES_FLAGS", "SLURM_GRES_FLAGS"])
         .parsed(|job, input| input.text().split(',').try_for_each(|flag| set_flag(&mut job.request, flag))),
     option(ALL, Opt::long("ntasks-per-gpu", Required).about("n", "tasks for each GPU"))
+        .spelt_if_absent("-2")
         .variables(&["SLURM_NTASKS_PER_GPU"])
         .count(|job| &mut job.request.options_mut().ntasks_per_gpu),
     option(ALL, Opt::long("ntasks-per-tres", Required).about("n", "tasks for each GPU"))

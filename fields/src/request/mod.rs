@@ -1,4 +1,5 @@
-//! What a job can request. One row has the option, its variables, its keys of `scontrol update` and of JSON, and its place in the job.
+//! What a job can request. One row has the option, its variables, its keys of `scontrol update` and of JSON, what filters read for
+//! it, and its place in the job.
 //!
 //! The rows are in one file for each subject, and `table` joins them.
 
@@ -16,6 +17,7 @@ mod gres;
 mod hint;
 mod json_form;
 mod labels;
+mod lua_member;
 mod member;
 mod missing_effects;
 mod of_command;
@@ -42,18 +44,19 @@ pub use components::exclude_across;
 pub use counts::{complete, count_required_nodes, count_tasks_by_shape, too_few_tasks};
 pub use description::{DescribedJob, described_change};
 pub use export::Export;
-pub use field::{Input, RequestField, is_switched_on};
+pub use field::{Input, RequestField, Spelling, is_switched_on};
 pub(crate) use further_members::{cpus_of_tasks, require_cpus};
 pub use gpu_counts::gpus as gpu_count;
 pub use gres::tres_per_task;
 pub use hint::{BEFORE_HINT, threads_of_hint};
 pub(crate) use json_form::JsonForm;
+pub(crate) use lua_member::{Access, LuaMember, Width};
 pub use member::{Amount, Member, Warnings};
 pub use missing_effects::missing_effect;
 pub use option_error::{OptionError, number};
 pub use script_lines::{directory, job_of_script};
 pub(crate) use script_lines::{job_of_options, script_options};
-pub(crate) use table::json_members;
 pub use table::{SALLOC, SBATCH, SRUN, by_key, by_option, options_in};
+pub(crate) use table::{json_members, lua_members};
 pub use target::target;
 pub use time_limit::LimitChange;

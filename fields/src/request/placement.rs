@@ -12,6 +12,7 @@ use muster_proto::durable::{JobField, JobSpec, PlacementOptions, Sharing, Update
 
 use super::field::{ALL, BATCH, Input, RequestField, option, put};
 use super::json_form::JsonForm;
+use super::lua_member::lua_text;
 use super::option_error::{OptionError, count, number};
 
 pub(super) const FIELDS: &[RequestField] = &[
@@ -20,11 +21,13 @@ pub(super) const FIELDS: &[RequestField] = &[
         .variables(&["SBATCH_BATCH"])
         .text(|job| &mut job.request.options_mut().batch_features),
     option(ALL, Opt::short('C', "constraint", Required).about("list", "features that the nodes must have"))
+        .lua(lua_text!("features", Features, request.features))
         .json("constraints", JsonForm::Text)
         .variables(&["SBATCH_CONSTRAINT", "SALLOC_CONSTRAINT", "SLURM_CONSTRAINT"])
         .text(|job| &mut job.request.features)
         .update(&["F[eatures]"], JobField::Features),
     option(ALL, Opt::long("contiguous", No).about("", "the nodes must be neighbours"))
+        .spelt_if_absent("unset")
         .json("contiguous", JsonForm::Flag)
         .flag(|job| &mut job.request.contiguous)
         .update_with(&["Con[tiguous]"], |update, input| {
@@ -34,10 +37,13 @@ pub(super) const FIELDS: &[RequestField] = &[
         ALL,
         Opt::short('m', "distribution", Required).about("type", "how tasks are laid out over nodes, sockets and cores"),
     )
+    .inherited()
     .json("distribution", JsonForm::Text)
     .variables(&["SBATCH_DISTRIBUTION", "SLURM_DISTRIBUTION"])
     .parsed(|job, input| distribution(input.text()).map(|text| job.request.distribution = text)),
     option(ALL, Opt::short('x', "exclude", Required).about("nodes", "nodes that must not be used"))
+        .inherited()
+        .lua(lua_text!("exc_nodes", ExcludedNodes, request.excluded_nodes))
         .json("excluded_nodes", JsonForm::Words)
         .text(|job| &mut job.request.excluded_nodes)
         .update(&["Exc[NodeList]"], JobField::ExcludedNodes),
@@ -46,9 +52,11 @@ pub(super) const FIELDS: &[RequestField] = &[
         Opt::long("exclusive", Optional)
             .about("user|mcs|topo|allocation", "share neither nodes with other jobs nor CPUs with other steps"),
     )
+    .spelt_if_absent("unset")
     .variables(&["SBATCH_EXCLUSIVE", "SALLOC_EXCLUSIVE", "SLURM_EXCLUSIVE"])
     .parsed(exclusive),
     option(ALL, Opt::short('L', "licenses", Required).about("name[:n]", "licenses that the job uses"))
+        .lua(lua_text!("licenses", Licenses, request.licenses))
         .json("licenses", JsonForm::Text)
         .text(|job| &mut job.request.licenses)
         .update(&["L[icenses]"], JobField::Licenses),
@@ -59,15 +67,18 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('F', "nodefile", Required).about("file", "file with the nodes to use"))
         .text(|job| &mut job.request.required_nodes),
     option(ALL, Opt::short('w', "nodelist", Required).about("nodes|file", "nodes that must be used"))
+        .lua(lua_text!("req_nodes", RequiredNodes, request.required_nodes))
         .json("required_nodes", JsonForm::Words)
         .text(|job| &mut job.request.required_nodes)
         .update(&["ReqNodeL[ist]", "NodeList"], JobField::RequiredNodes),
     option(ALL, Opt::short('N', "nodes", Required).about("min[-max]|list", "how many nodes"))
+        .spelt_if_absent("1-0")
         .json("nodes", JsonForm::Text)
         .variables(&["SLURM_JOB_NUM_NODES", "SLURM_NNODES"])
         .parsed(node_counts)
         .update_with(&["NumNodes", "ReqNodes"], update_nodes),
     option(ALL, Opt::short('s', "oversubscribe", No).about("", "share the nodes with other jobs"))
+        .spelt_if_absent("unset")
         .parsed(oversubscribe)
         .update_with(&["Ov[erSubscribe]", "Sh[ared]"], update_sharing),
     option(ALL, Opt::long("prefer", Required).about("list", "features that nodes should have"))
@@ -75,15 +86,20 @@ pub(super) const FIELDS: &[RequestField] = &[
         .text(|job| &mut job.request.options_mut().prefer)
         .update(&["Pre[fer]"], JobField::Prefer),
     option(ALL, Opt::long("reboot", No).about("", "reboot the nodes first; for administrators only"))
+        .inherited()
+        .spelt_if_absent("unset")
         .json("reboot", JsonForm::Flag)
         .parsed(reboot)
         .update_with(&["Reb[oot]"], update_reboot),
     option(ALL, Opt::long("reservation", Required).about("names", "use what these reservations set aside"))
+        .inherited()
+        .lua(lua_text!("reservation", Reservation, policy.reservation))
         .json("reservation", JsonForm::Text)
         .variables(&["SBATCH_RESERVATION", "SALLOC_RESERVATION", "SLURM_RESERVATION"])
         .text(|job| &mut job.policy.reservation)
         .update(&["Res[ervationName]", "Reservation"], JobField::Reservation),
     option(ALL, Opt::long("segment", Required).about("n", "size of the segments that stay within a block"))
+        .spelt_if_absent("unset")
         .json("segment_size", JsonForm::Count)
         .variables(&["SBATCH_SEGMENT_SIZE", "SALLOC_SEGMENT_SIZE", "SRUN_SEGMENT_SIZE"])
         .parsed(|job, input| {
@@ -93,19 +109,24 @@ pub(super) const FIELDS: &[RequestField] = &[
         })
         .update(&["Seg[mentSize]"], JobField::SegmentSize),
     option(ALL, Opt::long("consolidate-segments", No).about("", "put all segments into one larger block"))
+        .spelt_if_absent("unset")
         .flag(|job| &mut job.request.options_mut().consolidate_segments),
     option(ALL, Opt::long("spread-segments", No).about("", "put each segment on a block of its own"))
+        .spelt_if_absent("unset")
         .flag(|job| &mut job.request.options_mut().spread_segments),
     option(ALL, Opt::long("spread-job", No).about("", "use as many nodes as possible"))
+        .spelt_if_absent("unset")
         .switches(&["SBATCH_SPREAD_JOB", "SALLOC_SPREAD_JOB", "SLURM_SPREAD_JOB"])
         .flag(|job| &mut job.request.options_mut().spread_job),
     option(
         ALL,
         Opt::long("switches", Required).about("n[@time]", "at most so many switches, and how long to wait for it"),
     )
+    .spelt_if_absent("unset")
     .variables(&["SBATCH_REQ_SWITCH", "SALLOC_REQ_SWITCH", "SLURM_REQ_SWITCH"])
     .parsed(|job, input| switches(job.request.options_mut(), input.text())),
     option(ALL, Opt::long("use-min-nodes", No).about("", "prefer the smaller of a range of nodes"))
+        .spelt_if_absent("unset")
         .switches(&["SBATCH_USE_MIN_NODES", "SALLOC_USE_MIN_NODES", "SLURM_USE_MIN_NODES"])
         .flag(|job| &mut job.request.options_mut().use_min_nodes),
     option(ALL, Opt::long("node-watts", Required).exact().about("n", "power drawn on each node, for budgets"))

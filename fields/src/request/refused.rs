@@ -43,13 +43,17 @@ pub(super) const FIELDS: &[RequestField] = &[
         Opt::long("get-user-env", Optional)
             .about("value", "load the environment of a login of the user")
             .refused("Slurm 26.05 has removed it"),
-    ),
+    )
+    .inherited()
+    .spelt_if_absent("unset")
+    .in_any_context(),
     option(
         RUN,
         Opt::short('Z', "no-allocate", No)
             .about("", "run without an allocation; for administrators only")
             .refused("nothing runs without a job"),
-    ),
+    )
+    .spelt_if_absent("unset"),
     option(
         ALL,
         Opt::long("power", Required).about("flags", "how power is managed").refused("Slurm 26.05 has removed it"),

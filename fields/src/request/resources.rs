@@ -7,6 +7,7 @@ use muster_proto::durable::{JobField, JobSpec, Request, UpdateJob};
 
 use super::field::{ALL, Input, RequestField, option, put};
 use super::json_form::JsonForm;
+use super::lua_member::lua_count;
 use super::option_error::{OptionError, count, number};
 
 pub(super) const FIELDS: &[RequestField] = &[
@@ -17,18 +18,23 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("bbf", Required).about("file", "file that describes the burst buffer"))
         .text(|job| &mut job.burst_buffer.get_or_insert_default().directives),
     option(ALL, Opt::short('S', "core-spec", Required).about("n", "cores to set aside for the system"))
+        .spelt_if_absent("unset")
         .json("core_specification", JsonForm::Count)
         .variables(&["SBATCH_CORE_SPEC", "SALLOC_CORE_SPEC", "SLURM_CORE_SPEC"])
         .parsed(|job, input| number(input.name, input.text()).map(|n| job.request.set_spec_cores(Some(n)))),
     option(ALL, Opt::long("thread-spec", Required).about("n", "threads to set aside for the system"))
+        .spelt_if_absent("unset")
         .json("thread_specification", JsonForm::Count)
         .variables(&["SBATCH_THREAD_SPEC", "SALLOC_THREAD_SPEC", "SLURM_THREAD_SPEC"])
         .parsed(|job, input| number(input.name, input.text()).map(|n| job.request.options_mut().thread_spec = n)),
     option(ALL, Opt::long("cores-per-socket", Required).about("n", "only nodes with this many cores a socket"))
+        .spelt_if_absent("-2")
+        .lua(lua_count!("cores_per_socket", Short, Cores, request.cores_per_socket))
         .json("cores_per_socket", JsonForm::Count)
         .count(|job| &mut job.request.cores_per_socket)
         .update(&["ReqC[ores]"], JobField::Cores),
     option(ALL, Opt::short('c', "cpus-per-task", Required).about("n", "CPUs for each task"))
+        .spelt_if_absent("0")
         .json("cpus_per_task", JsonForm::Count)
         .variables(&["SLURM_CPUS_PER_TASK", "SRUN_CPUS_PER_TASK"])
         .parsed(cpus_per_task)
@@ -40,6 +46,7 @@ pub(super) const FIELDS: &[RequestField] = &[
         Opt::short('B', "extra-node-info", Required)
             .about("S[:C[:T]]", "sockets, cores a socket and threads a core that nodes must have"),
     )
+    .spelt_if_absent("unset")
     .parsed(extra_node_info),
     option(ALL, Opt::long("mem-per-cpu", Required).about("size[KMGT]", "memory for each CPU"))
         .json("memory_per_cpu", JsonForm::Size)
@@ -50,15 +57,18 @@ pub(super) const FIELDS: &[RequestField] = &[
         .variables(&["SBATCH_MEM_PER_GPU", "SALLOC_MEM_PER_GPU", "SLURM_MEM_PER_GPU"])
         .parsed(|job, input| mib(input).map(|mib| without_memory(job).mem_per_gres_mib = mib)),
     option(ALL, Opt::long("mem", Required).about("size[KMGT]", "memory on each node"))
+        .inherited()
         .json("memory_per_node", JsonForm::Size)
         .variables(&["SBATCH_MEM_PER_NODE", "SALLOC_MEM_PER_NODE", "SLURM_MEM_PER_NODE"])
         .parsed(|job, input| mib(input).map(|mib| without_memory(job).mem_per_node_mib = Some(mib)))
         .update(&["MinMemoryN[ode]"], JobField::Memory),
     option(ALL, Opt::long("mincpus", Required).about("n", "CPUs that each node must have"))
+        .spelt_if_absent("-1")
         .json("minimum_cpus_per_node", JsonForm::Count)
         .count(|job| &mut job.request.min_cpus_per_node)
         .update(&["MinC[PUsNode]"], JobField::MinCpusPerNode),
     option(ALL, Opt::short('n', "ntasks", Required).about("n", "how many tasks"))
+        .spelt_if_absent("1")
         .json("tasks", JsonForm::Count)
         .variables(&["SLURM_NPROCS", "SLURM_NTASKS"])
         .parsed(tasks)
@@ -66,33 +76,44 @@ pub(super) const FIELDS: &[RequestField] = &[
             put(update, JobField::Tasks, input.text().parse().ok(), |job, n| job.request.ntasks = n)
         }),
     option(ALL, Opt::long("ntasks-per-core", Required).about("n", "at most so many tasks on a core"))
+        .spelt_if_absent("-2")
         .json("tasks_per_core", JsonForm::Count)
         .variables(&["SLURM_NTASKS_PER_CORE"])
         .count(|job| &mut job.request.ntasks_per_core),
     option(ALL, Opt::long("ntasks-per-node", Required).about("n", "tasks on each node"))
+        .spelt_if_absent("-2")
+        .lua(lua_count!("ntasks_per_node", Short, TasksPerNode, request.ntasks_per_node))
         .json("tasks_per_node", JsonForm::Count)
         .variables(&["SLURM_NTASKS_PER_NODE"])
         .count(|job| &mut job.request.ntasks_per_node)
         .update(&["Ta[sksPerNode]"], JobField::TasksPerNode),
     option(ALL, Opt::long("tasks-per-node", Required).alias_of("ntasks-per-node")),
     option(ALL, Opt::long("ntasks-per-socket", Required).about("n", "at most so many tasks on a socket"))
+        .spelt_if_absent("-2")
+        .lua(lua_count!("ntasks_per_socket", Short, Unspecified, request.ntasks_per_socket))
         .json("tasks_per_socket", JsonForm::Count)
         .variables(&["SLURM_NTASKS_PER_SOCKET"])
         .count(|job| &mut job.request.ntasks_per_socket),
     option(ALL, Opt::short('O', "overcommit", No).about("", "more tasks than CPUs"))
+        .spelt_if_absent("unset")
         .json("overcommit", JsonForm::Flag)
         .switches(&["SBATCH_OVERCOMMIT", "SALLOC_OVERCOMMIT", "SLURM_OVERCOMMIT"])
         .flag(|job| &mut job.request.overcommit),
     option(ALL, Opt::long("sockets-per-node", Required).about("n", "only nodes with this many sockets"))
+        .spelt_if_absent("-2")
+        .lua(lua_count!("sockets_per_node", Short, Sockets, request.sockets_per_node))
         .json("sockets_per_node", JsonForm::Count)
         .count(|job| &mut job.request.sockets_per_node)
         .update(&["ReqS[ockets]"], JobField::Sockets),
     option(ALL, Opt::long("threads-per-core", Required).about("n", "only nodes with this many threads a core"))
+        .spelt_if_absent("-2")
+        .lua(lua_count!("threads_per_core", Short, Threads, request.threads_per_core))
         .json("threads_per_core", JsonForm::Count)
         .variables(&["SBATCH_THREADS_PER_CORE", "SALLOC_THREADS_PER_CORE", "SLURM_THREADS_PER_CORE"])
         .count(|job| &mut job.request.threads_per_core)
         .update(&["ReqT[hreads]"], JobField::Threads),
     option(ALL, Opt::long("tmp", Required).about("size[KMGT]", "temporary disk that each node must have"))
+        .lua(lua_count!("pn_min_tmp_disk", Long, TmpDisk, request.tmp_disk_mib))
         .json("temporary_disk_per_node", JsonForm::Size)
         .parsed(|job, input| mib(input).map(|mib| job.request.tmp_disk_mib = mib))
         .update(&["MinTm[pDiskNode]"], JobField::TmpDisk),

@@ -17,6 +17,7 @@ const RESTARTS_MAX: u32 = 10_000;
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("acctg-freq", Required).about("type=seconds", "how often usage is sampled, by type of data"))
+        .inherited()
         .json("account_gather_frequency", JsonForm::Text)
         .variables(&["SBATCH_ACCTG_FREQ", "SALLOC_ACCTG_FREQ", "SLURM_ACCTG_FREQ"])
         .parsed(|job, input| {
@@ -53,21 +54,28 @@ pub(super) const FIELDS: &[RequestField] = &[
     .json("max_restarts", JsonForm::Number)
     .parsed(max_restarts),
     option(ALL, Opt::short('D', "chdir", Required).about("directory", "directory in which the job works"))
+        .inherited()
         .variables(&["SLURM_REMOTE_CWD", "SLURM_WORKING_DIR"])
         .update_with(&["Wo[rkDir]"], |update, input| {
             put(update, JobField::WorkDir, Some(input.text()), |job, path| path.clone_into(&mut job.exec.work_dir))
         }),
     option(BATCH | RUN, Opt::short('e', "error", Required).about("file", "where standard error goes"))
+        .inherited()
+        .in_any_context()
         .json("standard_error", JsonForm::Text)
         .variables(&["SBATCH_ERROR", "SLURM_STDERRMODE", "SRUN_ERROR"])
         .text(|job| &mut job.exec.std_err)
         .update(&["StdErr"], JobField::StdErr),
     option(BATCH | RUN, Opt::short('i', "input", Required).about("file", "where standard input comes from"))
+        .inherited()
+        .in_any_context()
         .json("standard_input", JsonForm::Text)
         .variables(&["SBATCH_INPUT", "SLURM_STDINMODE", "SRUN_INPUT"])
         .text(|job| &mut job.exec.std_in)
         .update(&["StdIn"], JobField::StdIn),
     option(BATCH | RUN, Opt::short('o', "output", Required).about("file", "where standard output goes"))
+        .inherited()
+        .in_any_context()
         .json("standard_output", JsonForm::Text)
         .variables(&["SBATCH_OUTPUT", "SLURM_STDOUTMODE", "SRUN_OUTPUT"])
         .text(|job| &mut job.exec.std_out)
@@ -75,23 +83,32 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(BATCH, Opt::long("external", No).about("", "a job that another system runs"))
         .flag(|job| &mut job.request.external),
     option(ALL, Opt::short('k', "no-kill", Optional).about("off", "go on when a node fails"))
+        .inherited()
+        .spelt_if_absent("unset")
         .variables(&["SBATCH_NO_KILL", "SALLOC_NO_KILL", "SLURM_NO_KILL"])
         .parsed(no_kill),
     option(ALL, Opt::long("oom-kill-step", Optional).about("0|1", "end all tasks of a step when one is out of memory"))
+        .spelt_if_absent("unset")
         .json("oom_kill_step", JsonForm::Number)
         .variables(&["SLURM_OOMKILLSTEP", "SLURM_OOM_KILL_STEP"])
         .parsed(oom_kill_step),
     option(BATCH, Opt::long("no-requeue", No).about("", "never put the job back into the queue"))
+        .inherited()
+        .spelt_if_absent("unset")
         .switches(&["SBATCH_NO_REQUEUE"])
         .parsed(no_requeue),
     option(
         BATCH | RUN,
         Opt::long("open-mode", Required).about("append|truncate", "what happens to output files that exist"),
     )
+    .inherited()
+    .in_any_context()
     .json("open_mode", JsonForm::Words)
     .variables(&["SBATCH_OPEN_MODE", "SLURM_OPEN_MODE"])
     .parsed(open_mode),
     option(BATCH, Opt::long("requeue", Optional).about("expedite", "put the job back into the queue if a node fails"))
+        .inherited()
+        .spelt_if_absent("unset")
         .switches(&["SBATCH_REQUEUE"])
         .parsed(requeue)
         .update_with(&["Requ[eue]"], update_requeue),

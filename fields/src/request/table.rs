@@ -7,6 +7,7 @@ use muster_dialect::options::{Opt, Table};
 
 use super::field::{ALLOC, BATCH, RUN, RequestField};
 use super::json_form::JsonForm;
+use super::lua_member::LuaMember;
 use super::{gres, labels, of_command, placement, refused, resources, running, timing, tuning, update_keys};
 
 const SUBJECTS: [&[RequestField]; 10] = [
@@ -53,6 +54,11 @@ pub(crate) fn json_members() -> impl Iterator<Item = (&'static str, JsonForm, St
         None => "As the member of a job's record.".to_owned(),
     };
     rows().filter_map(move |row| row.json.map(|(key, form)| (key, form, about(row))))
+}
+
+/// The members of `job_desc` that are rows.
+pub(crate) fn lua_members() -> impl Iterator<Item = LuaMember> {
+    rows().filter_map(|row| row.lua)
 }
 
 /// The options that the environment gives a command, with their values. A later one wins.

@@ -10,37 +10,57 @@ use muster_proto::durable::{JobField, JobSpec, UpdateJob, WarnSignal};
 use super::dependency;
 use super::field::{ALL, Input, RequestField, option, put};
 use super::json_form::JsonForm;
+use super::lua_member::lua_count;
 use super::option_error::OptionError;
 use super::time_limit::LimitChange;
+use super::update_keys::seconds;
 
 pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::short('b', "begin", Required).about("time", "do not start before this time"))
+        .inherited()
+        .spelt_if_absent("Unknown")
         .json("begin_time", JsonForm::Time)
         .parsed(begin)
         .update_with(&["St[artTime]", "El[igibleTime]"], update_begin),
     option(ALL, Opt::long("deadline", Required).about("time", "remove the job if it cannot end by then"))
+        .inherited()
+        .spelt_if_absent("Unknown")
         .json("deadline", JsonForm::Time)
         .parsed(deadline)
         .update(&["Dea[dline]"], JobField::Deadline),
     option(ALL, Opt::long("delay-boot", Required).about("minutes", "how long to wait for nodes that need no reboot"))
+        .inherited()
+        .spelt_as_limit()
+        .lua(lua_count!("delay_boot", Long, Unspecified, timing.delay_boot_s))
         .variables(&["SBATCH_DELAY_BOOT", "SALLOC_DELAY_BOOT", "SLURM_DELAY_BOOT"])
-        .parsed(|job, input| limit_s(input).map(|seconds| job.timing.delay_boot_s = seconds)),
+        .parsed(|job, input| limit_s(input).map(|seconds| job.timing.delay_boot_s = seconds))
+        .update_with(&["Delay[Boot]"], |update, input| {
+            put(update, JobField::DelayBoot, seconds(input.text()), |job, delay_s| job.timing.delay_boot_s = delay_s)
+        }),
     option(
         ALL,
         Opt::short('d', "dependency", Required).about("type:jobid[:jobid...]", "wait for what happens to other jobs"),
     )
+    .inherited()
     .json("dependency", JsonForm::Text)
     .variables(&["SLURM_DEPENDENCY"])
     .parsed(dependency::set)
     .update_with(&["D[ependency]"], dependency::update),
     option(ALL, Opt::short('H', "hold", No).about("", "submit the job held"))
+        .inherited()
+        .spelt_if_absent("unset")
         .json("hold", JsonForm::Flag)
         .flag(|job| &mut job.policy.hold),
     option(ALL, Opt::long("nice", Optional).about("n", "lower the priority of the job"))
+        .inherited()
+        .spelt_if_absent("-2")
+        .spelt_if_bare("100")
         .json("nice", JsonForm::Number)
         .parsed(nice)
         .update(&["Ni[ce]"], JobField::Nice),
     option(ALL, Opt::long("priority", Required).about("n", "priority of the job; for administrators only"))
+        .inherited()
+        .spelt_if_absent("0")
         .json("priority", JsonForm::Number)
         .parsed(priority)
         .update_with(&["Pr[iority]"], update_priority),
@@ -49,14 +69,20 @@ pub(super) const FIELDS: &[RequestField] = &[
         Opt::long("signal", Required)
             .about("[B:|R:]signal[@seconds]", "send this signal so long before the time limit"),
     )
+    .inherited()
+    .spelt_if_absent("0@0")
     .variables(&["SBATCH_SIGNAL", "SALLOC_SIGNAL", "SLURM_SIGNAL"])
     .parsed(warning),
     option(ALL, Opt::short('t', "time", Required).about("limit", "time limit: minutes, h:m:s or d-h:m:s"))
+        .inherited()
+        .spelt_as_limit()
         .json("time_limit", JsonForm::Minutes)
         .variables(&["SBATCH_TIMELIMIT", "SALLOC_TIMELIMIT", "SLURM_TIMELIMIT"])
         .parsed(|job, input| limit_s(input).map(|seconds| job.timing.time_limit_s = Some(seconds)))
         .update_with(&["TimeL[imit]"], update_limit),
     option(ALL, Opt::long("time-min", Required).about("limit", "shortest time limit that will do"))
+        .inherited()
+        .spelt_as_limit()
         .json("time_minimum", JsonForm::Minutes)
         .parsed(|job, input| limit_s(input).map(|seconds| job.timing.time_min_s = seconds))
         .update(&["TimeM[in]"], JobField::TimeMin),

@@ -21,6 +21,7 @@ pub(super) const FIELDS: &[RequestField] = &[
             .about("margin@delay", "shrink the memory to what is used")
             .met("a job keeps the memory that it asked for"),
     )
+    .spelt_if_absent("unset")
     .parsed(memory_update),
     option(
         RUN,
@@ -28,11 +29,13 @@ pub(super) const FIELDS: &[RequestField] = &[
             .about("seconds", "how long messages may take")
             .met("srun repeats a request until it has the answer"),
     )
+    .spelt_if_absent("10")
     .parsed(|_, input| number(input.name, input.text()).map(drop)),
     option(
         ALL,
         Opt::long("profile", Required).about("types", "data to collect about the job").met("no profiles are collected"),
     )
+    .spelt_if_absent("NotSet")
     .variables(&["SBATCH_PROFILE", "SALLOC_PROFILE", "SLURM_PROFILE"])
     .parsed(profile),
     option(
@@ -49,6 +52,7 @@ pub(super) const FIELDS: &[RequestField] = &[
             .about("", "manage the steps on the first node of the job")
             .met("the controllers manage all steps"),
     )
+    .spelt_if_absent("unset")
     .parsed(|_, _| Ok(())),
 ];
 

@@ -14,9 +14,6 @@ pub(super) const FIELDS: &[RequestField] = &[
             job.request.options_mut().thread_spec = threads.unwrap_or(0);
         })
     }),
-    RequestField::without_option().update_with(&["Delay[Boot]"], |update, input| {
-        put(update, JobField::DelayBoot, seconds(input.text()), |job, delay_s| job.timing.delay_boot_s = delay_s)
-    }),
     RequestField::without_option().update_with(&["Switc[hes]"], update_switches),
     RequestField::without_option()
         .update_with(&["wait-[for-switch]"], |update, input| update_switch_wait(update, input.text().parse().ok())),

@@ -147,7 +147,7 @@ impl JobDescription {
         if let ("max_cpus", Some(most)) = (row.name, self.max_cpus) {
             return most.into();
         }
-        let Some(update) = &self.update else { return (row.get)(&self.spec).or(&row.unset) };
+        let Some(update) = &self.update else { return row.read(&self.spec).or(&row.unset) };
         let has = |field: JobField| update.fields.contains(&field.into());
         match (row.field, self.changed_limit_s) {
             (JobField::Priority, _) if has(JobField::Hold) || has(JobField::UserHold) => {
@@ -157,9 +157,9 @@ impl JobDescription {
             (field, _) if !has(field) => row.unset.clone(),
             (JobField::Cpus, _) => update.cpus.into(),
             // A change that clears a field must not look as if it left the field alone.
-            _ if matches!(row.set, Setter::Text(_)) => (row.get)(&self.spec).or(&"".into()),
-            (JobField::Memory | JobField::Sharing, _) => (row.get)(&self.spec).or(&row.unset),
-            _ => (row.get)(&self.spec).or(&Integer(0)),
+            _ if matches!(row.set, Setter::Text(_)) => row.read(&self.spec).or(&"".into()),
+            (JobField::Memory | JobField::Sharing, _) => row.read(&self.spec).or(&row.unset),
+            _ => row.read(&self.spec).or(&Integer(0)),
         }
     }
 
@@ -215,7 +215,7 @@ mod tests {
 
     #[test]
     fn each_field_reads_as_it_was_written() {
-        for row in FIELDS {
+        for row in FIELDS.iter() {
             let value = match (&row.set, row.name) {
                 (Setter::ReadOnly, _) => continue,
                 (_, "hang_timeout") => Integer(60),

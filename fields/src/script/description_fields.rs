@@ -1,4 +1,6 @@
-//! The fields of `job_desc`. Values with a syntax are written by the row of their option.
+//! The fields of `job_desc`. A plain text or count stands in the row of its option. Values with a syntax are written by that row.
+
+use std::sync::LazyLock;
 
 use jiff::tz::TimeZone;
 use muster_dialect::tres::{GpuBind, GresRequest};
@@ -8,7 +10,10 @@ use super::job_record::memory;
 use super::value::ScriptValue::{self, Flag, Float, Integer, Nil};
 use super::value::{INFINITE, MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL16, NO_VAL64};
 use crate::records::frequency_codes::FrequencyPart;
-use crate::request::{Input, SBATCH, array_spec, by_option, cpus_of_tasks, gpu_count, require_cpus, tres_per_task};
+use crate::request::{
+    Access, Input, LuaMember, SBATCH, Width, array_spec, by_option, cpus_of_tasks, gpu_count, lua_members,
+    require_cpus, tres_per_task,
+};
 
 /// The bits of `bitflags`. Only the first nine act.
 pub const BIT_FLAGS: [(&str, u8); 13] = [
@@ -32,17 +37,54 @@ const SHARINGS: [(u64, Sharing); 4] =
 /// The largest `MaxArraySize`. Apply checks that of the site.
 const ARRAY_SIZE_MAX: u32 = 4_000_001;
 
+pub(super) static FIELDS: LazyLock<Vec<DescriptionField>> =
+    LazyLock::new(|| lua_members().map(DescriptionField::from).chain(OTHERS.iter().cloned()).collect());
+
+#[derive(Clone)]
 pub(super) struct DescriptionField {
     pub(super) name: &'static str,
-    /// What a script reads if `get` gives nil, or if a change lacks the field.
+    /// What a script reads if the value is nil, or if a change lacks the field.
     pub(super) unset: ScriptValue,
-    pub(super) get: fn(&JobSpec) -> ScriptValue,
+    get: Getter,
     pub(super) set: Setter,
     /// `Unspecified`: a change of a job cannot have it.
     pub(super) field: JobField,
 }
 
+impl DescriptionField {
+    pub(super) fn read(&self, job: &JobSpec) -> ScriptValue {
+        match self.get {
+            Getter::Text(get) => ScriptValue::text(get(job)),
+            Getter::Count(get) => count(get(job)),
+            Getter::Any(get) => get(job),
+        }
+    }
+}
+
+impl From<LuaMember> for DescriptionField {
+    fn from(LuaMember { name, field, access }: LuaMember) -> Self {
+        let (unset, get, set) = match access {
+            Access::Text { get, set } => (Nil, Getter::Text(get), Setter::Text(set)),
+            Access::Count { width: Width::Short, get, set } => {
+                (Integer(NO_VAL16), Getter::Count(get), Setter::Number(set))
+            }
+            Access::Count { width: Width::Long, get, set } => {
+                (Integer(NO_VAL), Getter::Count(get), Setter::Number(set))
+            }
+        };
+        Self { name, unset, get, set, field }
+    }
+}
+
+#[derive(Clone, Copy)]
+enum Getter {
+    Text(fn(&JobSpec) -> &str),
+    Count(fn(&JobSpec) -> u64),
+    Any(fn(&JobSpec) -> ScriptValue),
+}
+
 /// A setter returns `None` for an invalid value.
+#[derive(Clone, Copy)]
 pub(super) enum Setter {
     ReadOnly,
     Text(fn(&mut JobSpec, &str) -> Option<()>),
@@ -52,7 +94,7 @@ pub(super) enum Setter {
 
 macro_rules! row {
     ($name:literal, $unset:expr, $field:ident, $get:expr, $set:expr) => {
-        DescriptionField { name: $name, unset: $unset, get: $get, set: $set, field: JobField::$field }
+        DescriptionField { name: $name, unset: $unset, get: Getter::Any($get), set: $set, field: JobField::$field }
     };
 }
 
@@ -91,24 +133,10 @@ macro_rules! read_only {
 }
 
 #[rustfmt::skip]
-pub(super) static FIELDS: &[DescriptionField] = &[
-    text!("account", Account, policy.account),
+static OTHERS: &[DescriptionField] = &[
     text!("admin_comment", AdminComment, admin_comment),
     text!("burst_buffer", Unspecified, |j| ScriptValue::text(j.buffer_directives()),
         |j, it| put(&mut j.burst_buffer.get_or_insert_default().directives, it)),
-    text!("comment", Comment, comment),
-    text!("exc_nodes", ExcludedNodes, request.excluded_nodes),
-    text!("extra", Extra, extra),
-    text!("features", Features, request.features),
-    text!("licenses", Licenses, request.licenses),
-    text!("mail_user", MailUser, notify.mail_user),
-    text!("mcs_label", Unspecified, mcs_label),
-    text!("name", Name, name),
-    text!("partition", Partitions, policy.partitions),
-    text!("qos", Qos, policy.qos),
-    text!("req_nodes", RequiredNodes, request.required_nodes),
-    text!("reservation", Reservation, policy.reservation),
-    text!("wckey", Wckey, policy.wckey),
     text!("work_dir", WorkDir, |j| ScriptValue::text(&j.exec.work_dir), |j, it| put(&mut j.exec.work_dir, Some(it).filter(|it| !it.is_empty())?)),
     text!("std_err", StdErr, |j| path(j, &j.exec.std_err), |j, it| put(&mut j.exec.std_err, it)),
     text!("std_out", StdOut, |j| path(j, &j.exec.std_out), |j, it| put(&mut j.exec.std_out, it)),
@@ -135,13 +163,6 @@ pub(super) static FIELDS: &[DescriptionField] = &[
 
     number!("min_nodes", NO_VAL, MinNodes, request.min_nodes),
     number!("max_nodes", NO_VAL, MaxNodes, request.max_nodes),
-    number!("ntasks_per_node", NO_VAL16, TasksPerNode, request.ntasks_per_node),
-    number!("ntasks_per_socket", NO_VAL16, Unspecified, request.ntasks_per_socket),
-    number!("sockets_per_node", NO_VAL16, Sockets, request.sockets_per_node),
-    number!("cores_per_socket", NO_VAL16, Cores, request.cores_per_socket),
-    number!("threads_per_core", NO_VAL16, Threads, request.threads_per_core),
-    number!("pn_min_tmp_disk", NO_VAL, TmpDisk, request.tmp_disk_mib),
-    number!("delay_boot", NO_VAL, Unspecified, timing.delay_boot_s),
     number!("watts", NO_VAL, Unspecified, |j| count(j.request.options().watts), |j, n| put(&mut j.request.options_mut().watts, n.unwrap_or(0))),
     number!("mail_type", NO_VAL16, MailTypes, |j| j.notify.mail_types.into(), |j, n| put(&mut j.notify.mail_types, n.unwrap_or(0))),
     number!("num_tasks", NO_VAL, Tasks, |j| count(j.request.ntasks), set_tasks),
@@ -162,7 +183,6 @@ pub(super) static FIELDS: &[DescriptionField] = &[
     number!("immediate", 0, Unspecified, |j| u32::from(j.timing.immediate).into(), |j, n| put(&mut j.timing.immediate, n > Some(0))),
     number!("requeue", NO_VAL16, Requeue, |j| j.requeue.map(u32::from).into(), |j, n| put(&mut j.requeue, n.map(|n| n != 0))),
     number!("reboot", NO_VAL16, Reboot, |j| count(j.reboot), |j, n| if n > Some(0) { by_row(j, "reboot", "") } else { put(&mut j.reboot, 0_u32) }),
-    number!("delay_boot", NO_VAL, Unspecified, timing.delay_boot_s),
     number!("auto_resume", 0, Unspecified, |j| count(j.auto_resume), |j, n| put(&mut j.auto_resume, n > Some(0))),
     number!("hang_timeout", 0, Unspecified, |j| count(j.hang_timeout_s), |j, n| by_row(j, "hang-timeout", &format!("0:{}", n.unwrap_or(0)))),
     number!("max_restarts", NO_VAL, Unspecified, |j| j.max_restarts.into(),

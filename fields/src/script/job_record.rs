@@ -10,29 +10,16 @@ use super::description_fields::{arguments, list, path, spank_variables};
 use super::value::ScriptValue::{self, Float, Integer};
 use super::value::{MEM_PER_CPU, NICE_OFFSET, NO_VAL, NO_VAL64};
 use crate::accounts::site::tres_ids;
-use crate::field::{Field, Record, by_name};
+use crate::field::{Field, Record};
 use crate::records::{JOBS, Job};
 
-/// Fields that are columns of squeue, as `field:column`. A text without a value is nil, and a number 0.
-const TEXTS: &str = "account:Account admin_comment:admin_comment alloc_node:AllocNodes batch_host:BatchHost burst_buffer:BurstBuffer \
-    comment:Comment container:Container cpus_per_tres:cpus-per-tres curr_dependency:Dependency features:Feature gres:tres-per-node \
-    licenses:Licenses mcs_label:MCSLabel mem_per_tres:mem-per-tres name:Name nodes:NodeList orig_dependency:Dependency \
-    original_sluid:SLUID partition:Partition qos:QOS resv_name:Reservation sluid:SLUID std_in:StdIn std_out:StdOut \
-    tres_bind:tres-bind tres_freq:tres-freq tres_per_job:tres-per-job tres_per_node:tres-per-node tres_per_socket:tres-per-socket \
-    tres_per_task:tres-per-task user_name:UserName wckey:WCKey work_dir:WorkDir";
-const NUMBERS: &str = "delay_boot:DelayBoot end_time:EndTime group_id:GroupID het_job_id:HetJobID het_job_offset:HetJobOffset \
-    job_id:JobID min_cpus:NumCPUs pack_job_id:HetJobID pack_job_offset:HetJobOffset pn_min_cpus:MinCpus priority:PriorityLong \
-    reboot:Reboot req_switch:ReqSwitch restart_cnt:RestartCnt segment_size:SegmentSize start_time:StartTime submit_time:SubmitTime \
-    user_id:UserID";
-
-/// Each field with its column, and its value if the column has none.
-static COLUMNS: LazyLock<Vec<(&str, &Field<Job>, ScriptValue)>> = LazyLock::new(|| {
-    let rows = |list: &'static str, absent: ScriptValue| {
-        let pairs = list.split_whitespace().filter_map(|pair| pair.split_once(':'));
-        pairs
-            .map(move |(name, column)| (name, by_name(JOBS.fields, column).expect("a test reads them"), absent.clone()))
-    };
-    rows(TEXTS, ScriptValue::Nil).chain(rows(NUMBERS, Integer(0))).collect()
+/// The fields that are columns of squeue, each with its column.
+static COLUMNS: LazyLock<Vec<(&str, &Field<Job>)>> = LazyLock::new(|| {
+    let mut columns = Vec::new();
+    for column in JOBS.fields {
+        columns.extend(column.scripts.names.iter().map(|name| (*name, column)));
+    }
+    columns
 });
 
 type Take = fn(&Job) -> ScriptValue;
@@ -110,10 +97,11 @@ fn names() -> impl Iterator<Item = &'static str> {
 
 /// `None`: there is no such field.
 fn job_field(job: &Job, name: &str) -> Option<ScriptValue> {
-    let Some((_, column, absent)) = COLUMNS.iter().find(|(known, ..)| *known == name) else {
+    let Some((_, column)) = COLUMNS.iter().find(|(known, ..)| *known == name) else {
         return OTHERS.iter().find(|(known, _)| *known == name).map(|(_, take)| take(job));
     };
-    Some(ScriptValue::of_column(&job.value(column.take)).or(absent))
+    let absent = if column.scripts.is_number { Integer(0) } else { ScriptValue::Nil };
+    Some(ScriptValue::of_column(&job.value(column.take)).or(&absent))
 }
 
 fn requested_tres(job: &Job) -> ScriptValue {
