@@ -194,20 +194,22 @@ fn note_if_inert(key: &Key, value: &Value, at: Place, findings: &mut Findings) {
         Support::InertGuard if !harmless => {
             findings.warn(at, format!("{} {NOT_ENFORCED}", key.name));
         }
-        Support::ActedWords(acted) => note_inert_words(key, acted, value, at, findings),
-        Support::Acted | Support::Inert | Support::InertGuard => {}
+        Support::Acted | Support::ActedWords(_) => note_inert_words(key, value, at, findings),
+        Support::Inert | Support::InertGuard => {}
     }
 }
 
 /// One note for all words of a list that have no effect.
-fn note_inert_words(key: &Key, acted: &[&str], value: &Value, at: Place, findings: &mut Findings) {
-    let (known, words) = match (key.kind, value) {
-        (Kind::Flags(known) | Kind::Options(known), Value::List(words)) => (known, words.clone()),
-        (Kind::Plugin(_, known) | Kind::Plugins(_, known), _) if !is_none_plugin(value) => (known, plugin_names(value)),
+fn note_inert_words(key: &Key, value: &Value, at: Place, findings: &mut Findings) {
+    let Some(acted) = key.acted_words() else { return };
+    let words = match (key.kind, value) {
+        (Kind::Flags(_) | Kind::Options, Value::List(words)) => words.clone(),
+        (Kind::Plugin(..) | Kind::Plugins(..), _) if !is_none_plugin(value) => plugin_names(value),
         _ => return,
     };
+    let known = key.known_words();
     // An unknown word has a warning already.
-    let is_inert = |word: &&str| keys::has_word(known, word) && !keys::has_word(acted, word);
+    let is_inert = |word: &&str| keys::has_word(&known, word) && !keys::has_word(&acted, word);
     let inert: Vec<&str> = words.iter().map(String::as_str).filter(is_inert).collect();
     if !inert.is_empty() {
         let words = inert.join(",");

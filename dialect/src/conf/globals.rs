@@ -287,7 +287,7 @@ impl Globals {
 pub(super) fn default_of(name: &str) -> Option<Value> {
     let key = keys::global(name)?;
     match (key.default, key.kind) {
-        ("", Kind::List | Kind::Programs | Kind::Options(_) | Kind::Flags(_) | Kind::Words(_) | Kind::Plugins(..)) => {
+        ("", Kind::List | Kind::Programs | Kind::Options | Kind::Flags(_) | Kind::Words(_) | Kind::Plugins(..)) => {
             Some(Value::List(Vec::new()))
         }
         ("", _) => None,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use super::logging::{LEVELS, level_number};
-use super::spelling;
+use super::{keys, spelling};
 use crate::time::TimeLimit;
 
 /// A kind of value.
@@ -16,9 +16,9 @@ pub enum Kind {
     List,
     /// Paths of programs. The key may be repeated, with one program on each line.
     Programs,
-    /// Documented words, separated by commas, some with `=value`. Other words cause a
+    /// The documented words of the key, separated by commas, some with `=value`. Other words cause a
     /// warning, since Slurm ignores them.
-    Options(&'static [&'static str]),
+    Options,
     /// Exactly these words, separated by commas. Other words are errors. Stored in the order of this list.
     Flags(&'static [&'static str]),
     /// As [`Kind::Flags`], but kept in the order written.
@@ -73,7 +73,7 @@ impl Kind {
     /// Reads `text` as the value of `key`. If there is no value, at least one remark is an error.
     pub(super) fn parse(self, key: &str, text: &str) -> (Option<Value>, Vec<Remark>) {
         match self {
-            Kind::Options(known) => options(key, text, known),
+            Kind::Options => options(key, text, &keys::options_of(key)),
             Kind::Flags(known) => flags(key, text, known),
             Kind::Words(known) => words(key, text, known),
             Kind::Plugins(family, known) => plugins(key, text, family, known),
@@ -88,7 +88,7 @@ impl Kind {
         Ok(match self {
             Kind::Text => Value::Text(text.to_string()),
             Kind::Programs => Value::List(vec![text.to_string()]),
-            Kind::List | Kind::Options(_) | Kind::Flags(_) | Kind::Words(_) | Kind::Plugins(..) => {
+            Kind::List | Kind::Options | Kind::Flags(_) | Kind::Words(_) | Kind::Plugins(..) => {
                 Value::List(items(text))
             }
             Kind::Choice(known) => Value::Text(choice(key, text, known)?),
@@ -139,7 +139,7 @@ fn items(text: &str) -> Vec<String> {
     text.split(',').map(str::trim).filter(|item| !item.is_empty()).map(str::to_string).collect()
 }
 
-fn options(key: &str, text: &str, known: &'static [&'static str]) -> (Option<Value>, Vec<Remark>) {
+fn options(key: &str, text: &str, known: &[&str]) -> (Option<Value>, Vec<Remark>) {
     let list = items(text);
     let words = list.iter().map(|item| item.split('=').next().unwrap_or_default());
     let unknown = words.filter(|word| !known.iter().any(|known| known.eq_ignore_ascii_case(word)));
@@ -294,10 +294,9 @@ mod tests {
     #[test]
     fn every_bad_word_of_a_list_is_reported() {
         assert_eq!(shown(Kind::Flags(&["Alloc"]), "a,Alloc,b").matches("! Key cannot be").count(), 2);
-        assert_eq!(
-            shown(Kind::Options(&["defer", "bf_interval"]), "deferr,bf_interval=3"),
-            "? Key has no option \"deferr\": it is ignored; did you mean \"defer\"?"
-        );
+        let (_, remarks) = Kind::Options.parse("SchedulerParameters", "deferr,bf_interval=3");
+        let [Remark::Warning(why)] = &remarks[..] else { panic!("not one warning") };
+        assert_eq!(why, "SchedulerParameters has no option \"deferr\": it is ignored; did you mean \"defer\"?");
     }
 
     #[test]

@@ -4,13 +4,13 @@
 //! [`without_effect`].
 
 mod global;
-mod in_use;
 mod lines;
 pub(super) mod without_effect;
 pub(super) mod words;
 
 use std::cmp::Ordering;
 
+use super::parameters;
 use super::value::Kind;
 
 pub(super) use global::GLOBAL;
@@ -19,7 +19,7 @@ pub(super) use lines::{DOWN, FRONTEND, NODE, NODE_SET, PARTITION, POWER_ACTION};
 /// Whether this version of Muster does what a key asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Support {
-    /// This version uses the key.
+    /// This version uses the key. Of a list of options, it uses the words that have a row in [`parameters`].
     Acted,
     /// The value is a list of words, of which this version uses these. Any other word causes a note.
     ActedWords(&'static [&'static str]),
@@ -38,6 +38,39 @@ pub struct Key {
     /// The default, in the format of the file; empty: not set.
     pub default: &'static str,
     pub support: Support,
+}
+
+impl Key {
+    /// The words that its value may have. Empty unless it is a list of words, or names plug-ins.
+    pub fn known_words(&self) -> Vec<&'static str> {
+        match self.kind {
+            Kind::Options => options_of(self.name),
+            Kind::Flags(known) | Kind::Words(known) | Kind::Plugin(_, known) | Kind::Plugins(_, known) => {
+                known.to_vec()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// Those of them that this version uses. `None`: `support` holds for the key as a whole.
+    pub(super) fn acted_words(&self) -> Option<Vec<&'static str>> {
+        match (self.support, self.kind) {
+            (Support::ActedWords(words), _) => Some(words.to_vec()),
+            (Support::Acted, Kind::Options) => Some(acted_options_of(self.name).collect()),
+            _ => None,
+        }
+    }
+}
+
+/// The words of a list of options, with or without effect, in order.
+pub(super) fn options_of(key: &str) -> Vec<&'static str> {
+    let mut words: Vec<&str> = acted_options_of(key).chain(without_effect::words_of(key)).collect();
+    words.sort_unstable();
+    words
+}
+
+fn acted_options_of(key: &str) -> impl Iterator<Item = &'static str> {
+    parameters::ALL.iter().filter(move |word| word.key == key).map(|word| word.name)
 }
 
 /// A key that this version uses.
@@ -130,12 +163,7 @@ mod tests {
     #[test]
     fn words_that_are_acted_on_are_words_of_their_keys() {
         for key in GLOBAL {
-            let Support::ActedWords(acted) = key.support else { continue };
-            let (Kind::Flags(known) | Kind::Options(known) | Kind::Plugin(_, known) | Kind::Plugins(_, known)) =
-                key.kind
-            else {
-                panic!("{} is no list of words", key.name)
-            };
+            let (known, acted) = (key.known_words(), key.acted_words().unwrap_or_default());
             assert!(acted.iter().all(|word| known.contains(word)), "{}", key.name);
         }
     }

@@ -1,7 +1,8 @@
 //! What it means for a site that a key or a word has no effect in Muster.
 //!
-//! A row names keys, words as `Key=word`, and with `Key=*` the words of a key that no other row has. A test holds that
-//! each key and word without effect has a row. `muster adopt` stops at those that differ.
+//! A row names keys, words as `Key=word`, and with `Key=*` the words of a key that no other row has. A list of options
+//! has no `*`, because the parser knows its words from here. A test holds that each key and word without effect has a row.
+//! `muster adopt` stops at those that differ.
 
 use Consequence::{Differs, Harmless};
 
@@ -20,7 +21,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("AuthInfo=cred_expire,ttl HashPlugin CommunicationParameters=block_null_hash", Harmless("Muster's credentials have their own hash and lifetime")),
     ("BatchStartTimeout EioTimeout EpilogMsgTime MessageTimeout TCPTimeout SlurmctldTimeout CommunicationParameters=host_unreach_retry_count,keepaliveinterval,keepaliveprobes,keepalivetime SchedulerParameters=step_retry_count,step_retry_time", Harmless("messages are repeated until they arrive, and failover needs no timeout")),
     ("BcastAddr TopologyParam=RoutePart,RouteTree", Harmless("files and messages reach the nodes by their `NodeAddr`")),
-    ("CertgenParameters CertgenType CertmgrParameters CertmgrType TLSParameters=*", Harmless("Muster issues its own certificates")),
+    ("CertgenParameters CertgenType CertmgrParameters CertmgrType TLSParameters=restd_cert_file,restd_cert_key_file,sackd_cert_file,sackd_cert_key_file,security_policy_version", Harmless("Muster issues its own certificates")),
     ("CommunicationParameters=DisableIPv4,NoAddrCache,NoCtldInAddrAny,getnameinfo_cache_timeout SlurmctldParameters=validate_nodeaddr_threads", Harmless("daemons use the configured addresses, of either family, and look names up again")),
     ("SlurmctldAddr", Harmless("commands and nodes find the leader by themselves")),
     ("DebugFlags DebugFlags=* FileDebug LogTimeFormat SlurmctldSyslogDebug SlurmdSyslogDebug SlurmSchedLogFile SlurmSchedLogLevel StdIODebug SyslogDebug DisableCleanup", Harmless("it only shapes Slurm's logs, or serves to debug Slurm")),
@@ -32,7 +33,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("GroupUpdateForce GroupUpdateTime LaunchParameters=disable_send_gids", Harmless("the leader looks up the groups when a job is submitted")),
     ("SlurmctldParameters=reconfig_on_restart", Harmless("nodes always have the active configuration")),
     ("ArchiveJobEnv ArchiveJobScript ArchiveSuspend PurgeJobEnvAfter PurgeJobScriptAfter PurgeSuspendAfter", Harmless("these records are purged with their job")),
-    ("DependencyParameters=disable_remote_singleton FederationParameters", Harmless("there are no federations")),
+    ("DependencyParameters=disable_remote_singleton FederationParameters FederationParameters=fed_display", Harmless("there are no federations")),
     ("JobCompHost JobCompPass JobCompPassScript JobCompPort JobCompUser", Harmless("the feeds that Muster has need only `JobCompLoc`")),
     ("JobAcctGatherFrequency", Harmless("only the interval of tasks takes effect. Energy is sampled at `AcctGatherNodeFreq`")),
     ("MCSParameters PriorityParameters PrioritySiteFactorParameters", Harmless("it belongs to a plugin, which has its own row")),
@@ -69,6 +70,12 @@ pub(in crate::conf) fn consequence(key: &str, word: Option<&str>) -> Option<Cons
     find(has_word).or_else(|| find(|name| words_of(name) == Some("*")))
 }
 
+/// The words of this key that the rows name.
+pub(super) fn words_of(key: &str) -> impl Iterator<Item = &'static str> {
+    let pairs = ROWS.iter().flat_map(|(names, _)| names.split(' ')).filter_map(|name| name.split_once('='));
+    pairs.filter(move |(own, _)| *own == key).flat_map(|(_, words)| words.split(','))
+}
+
 fn find(is_wanted: impl Fn(&'static str) -> bool) -> Option<Consequence> {
     ROWS.iter().find(|(names, _)| names.split(' ').any(&is_wanted)).map(|(_, consequence)| *consequence)
 }
@@ -81,16 +88,14 @@ mod tests {
 
     /// Each as its key and its word.
     fn without_effect() -> Vec<(&'static str, Option<&'static str>)> {
-        let of_key = |key: &'static Key| match (key.support, key.kind) {
-            (Support::Inert | Support::InertGuard, _) => vec![(key.name, None)],
-            (
-                Support::ActedWords(acted),
-                Kind::Flags(all) | Kind::Options(all) | Kind::Plugin(_, all) | Kind::Plugins(_, all),
-            ) => {
-                let others = all.iter().filter(|word| **word != "none" && !acted.contains(word));
-                others.map(|word| (key.name, Some(*word))).collect()
+        let of_key = |key: &'static Key| {
+            let is_inert = matches!(key.support, Support::Inert | Support::InertGuard);
+            let mut found = Vec::from_iter(is_inert.then_some((key.name, None)));
+            if let Some(acted) = key.acted_words().or((key.kind == Kind::Options).then(Vec::new)) {
+                let others = key.known_words().into_iter().filter(|word| *word != "none" && !acted.contains(word));
+                found.extend(others.map(|word| (key.name, Some(word))));
             }
-            _ => Vec::new(),
+            found
         };
         let tables = [GLOBAL, NODE, PARTITION, POWER_ACTION, cgroup::CGROUP, oci::OCI, mpi::KEYS];
         // GANG and WITHIN are words of the cluster, which Slurm ignores in a partition too.

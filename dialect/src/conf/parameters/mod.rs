@@ -26,6 +26,15 @@ pub struct Word {
     pub help: &'static str,
     /// What a wrong value leads to. `None`: the files have an error.
     pub if_wrong: Option<&'static str>,
+    /// `None`: no release has accepted the word and ignored it.
+    pub(super) late: Option<Late>,
+}
+
+/// When a word begins to act in an upgrade. The fields are those of [`LateSetting`](super::late_settings::LateSetting).
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Late {
+    pub(super) level: u32,
+    pub(super) acts_at_once: bool,
 }
 
 impl Word {

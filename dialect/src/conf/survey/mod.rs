@@ -142,12 +142,12 @@ fn of_pair(pair: &Pair, line: &[Pair], path: &str, findings: &[Diagnostic]) -> O
     let row = row_of(pair, line, file_name(path));
     let mut what = row.map_or(&pair.key[..], |key| key.name).to_owned();
     let effect = match row.map(|key| key.support) {
-        Some(Support::ActedWords(acted)) => {
+        _ if let Some(acted) = row.and_then(keys::Key::acted_words) => {
             let is_dropped = |word: &str| {
                 findings.iter().filter(is_here).any(|it| it.message.contains(&format!(" {word} is not a")))
             };
             let words: Vec<&str> =
-                pair.value.split(',').filter(|word| keys::has_word(acted, word) && !is_dropped(word)).collect();
+                pair.value.split(',').filter(|word| keys::has_word(&acted, word) && !is_dropped(word)).collect();
             match findings.iter().find(is_here) {
                 None => {}
                 Some(_) if words.is_empty() => return None,
@@ -168,7 +168,7 @@ fn of_pair(pair: &Pair, line: &[Pair], path: &str, findings: &[Diagnostic]) -> O
             let remark = "it has its default value".to_owned();
             return Some(Verdict { effect: Effect::Ignored, file: file_name(path).to_owned(), remark, what });
         }
-        Some(Support::Acted) | None => Effect::Kept,
+        Some(Support::Acted | Support::ActedWords(_)) | None => Effect::Kept,
     };
     let restricts = effect == Effect::Kept && row.is_some_and(|key| RESTRICTIONS.contains(&key.name));
     let effect = if restricts { Effect::Enforced } else { effect };

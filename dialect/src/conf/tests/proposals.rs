@@ -50,16 +50,12 @@ fn samples(takes: WordType) -> (String, Vec<String>) {
 }
 
 #[test]
-fn the_rows_are_exactly_the_words_that_act() {
-    let mut acting = Vec::new();
-    for key in global_keys() {
-        if let (Kind::Options(_), Support::ActedWords(words)) = (key.kind, key.support) {
-            acting.extend(words.iter().map(|name| (key.name, *name)));
-        }
-    }
+fn each_row_belongs_to_a_list_of_options() {
     // This key takes the words of any switch plug-in.
-    let rows = ALL.iter().filter(|word| word.key != "SwitchParameters");
-    assert_eq!(rows.map(|word| (word.key, word.name)).collect::<Vec<_>>(), acting);
+    for word in ALL.iter().filter(|word| word.key != "SwitchParameters") {
+        let key = global_keys().iter().find(|key| key.name == word.key).unwrap();
+        assert_eq!((key.kind, key.support), (Kind::Options, Support::Acted), "{}", word.name);
+    }
 }
 
 #[test]

@@ -86,17 +86,17 @@ fn topology_yaml_rows() -> impl Iterator<Item = [String; 2]> {
 /// Only some tables know the defaults of their keys.
 fn key_table(heading: &str, keys: &[Key]) -> String {
     if keys.iter().all(|key| key.default.is_empty()) {
-        return table(
-            heading,
-            ["key", "takes effect"],
-            keys.iter().map(|key| [code(key.name), effect(key.name, key.support)]),
-        );
+        return table(heading, ["key", "takes effect"], keys.iter().map(|key| [code(key.name), key_effect(key)]));
     }
     table(
         heading,
         ["key", "default", "takes effect"],
-        keys.iter().map(|key| [code(key.name), code(key.default), effect(key.name, key.support)]),
+        keys.iter().map(|key| [code(key.name), code(key.default), key_effect(key)]),
     )
+}
+
+fn key_effect(key: &Key) -> String {
+    effect(key.name, key.acted_words().map_or(key.support, |words| Support::ActedWords(words.leak())))
 }
 
 fn effect(name: &str, support: Support) -> String {

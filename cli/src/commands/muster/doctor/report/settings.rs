@@ -14,7 +14,7 @@ pub(super) fn lines(config: &Config) -> Vec<String> {
     let mut lines = Vec::new();
     for key in global_keys() {
         if let Some(value) = config.setting(key.name) {
-            lines.push(format!("{}={}", key.name, shown(key.name, key.kind, value)));
+            lines.push(format!("{}={}", key.name, shown(key.name, key.kind, &key.known_words(), value)));
         }
     }
     for it in &config.partitions {
@@ -25,7 +25,7 @@ pub(super) fn lines(config: &Config) -> Vec<String> {
         ));
     }
     for (key, value) in &config.cgroup.settings {
-        lines.push(format!("cgroup.conf: {key}={}", shown(key, Kind::Text, value)));
+        lines.push(format!("cgroup.conf: {key}={}", shown(key, Kind::Text, &[], value)));
     }
     let detection: BTreeSet<_> = config.gres.iter().filter_map(|line| line.auto_detect.as_ref()).collect();
     lines.push(format!("gres.conf: {} lines, AutoDetect {detection:?}", config.gres.len()));
@@ -35,11 +35,11 @@ pub(super) fn lines(config: &Config) -> Vec<String> {
     lines
 }
 
-fn shown(key: &str, kind: Kind, value: &Value) -> String {
+fn shown(key: &str, kind: Kind, known: &[&str], value: &Value) -> String {
     match (kind, value) {
         (_, Value::Number(_) | Value::Span(_) | Value::Unlimited | Value::Bool(_) | Value::Ports(..))
         | (Kind::Choice(_) | Kind::Plugin(..) | Kind::Plugins(..) | Kind::Level, _) => value.to_string(),
-        (Kind::Options(known) | Kind::Flags(known) | Kind::Words(known), Value::List(items)) => {
+        (Kind::Options | Kind::Flags(_) | Kind::Words(_), Value::List(items)) => {
             items.iter().map(|item| shown_item(key, known, item)).collect::<Vec<_>>().join(",")
         }
         (_, Value::Text(_) | Value::List(_)) => HIDDEN.to_owned(),
