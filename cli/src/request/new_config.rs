@@ -1,7 +1,7 @@
 //! From files to a new version of the configuration: for `scontrol reconfigure` and `muster config`.
 
 use muster_channel::{CallError, Home, NoAuth};
-use muster_dialect::conf::{self, Diagnostic, LOCAL_KEYS, Parsed, Severity, Statements, file_name};
+use muster_dialect::conf::{self, Diagnostic, LOCAL_KEYS, Outcome, Parsed, Severity, Statements, file_name};
 use muster_dialect::errno;
 use muster_fields::own::{HostFiles, same_files};
 use muster_proto::durable::ConfigFiles;
@@ -47,6 +47,7 @@ pub(crate) fn read_proposal(path: &str) -> Parsed {
             column: 0,
             message,
             refusal: None,
+            outcome: Outcome::Kept,
         });
         parsed.partial = parsed.config.take();
     }

@@ -88,14 +88,14 @@ pub(super) fn read(lines: &[Vec<Pair>], is_used: bool, findings: &mut Findings) 
     let mut current = Vec::new();
     for pair in lines.iter().flatten() {
         match OBSOLETE.iter().find(|(name, _)| name.eq_ignore_ascii_case(&pair.key)) {
-            Some((name, instead)) => findings.warn(pair.key_at, format!("{name} is obsolete: ignored, {instead}")),
+            Some((name, instead)) => findings.ignored(pair.key_at, format!("{name} is obsolete: ignored, {instead}")),
             None => current.push(pair.clone()),
         }
     }
     let fields = Fields::read("cgroup.conf", &current, CGROUP, findings);
     let yes = |key: &str| fields.boolean(key).unwrap_or(false);
     for key in CGROUP.iter().map(|key| key.name).filter(|key| !is_used && key.starts_with("Constrain") && yes(key)) {
-        findings.warn(fields.place(key), format!("{key}=yes has no effect without TaskPlugin=task/cgroup"));
+        findings.ignored(fields.place(key), format!("{key}=yes has no effect without TaskPlugin=task/cgroup"));
     }
     let text = |key: &str, default: &str| fields.text(key).unwrap_or(default).to_string();
     CgroupConf {
@@ -128,7 +128,7 @@ fn extra_controllers(fields: &Fields, findings: &mut Findings) -> Vec<&'static s
     let Some(Value::List(words)) = fields.get(KEY) else { return Vec::new() };
     let selects = |word: &str, name: &str| word.eq_ignore_ascii_case(name) || word.eq_ignore_ascii_case("all");
     for word in words.iter().filter(|word| !KNOWN.iter().any(|name| selects(word, name))) {
-        findings.warn(fields.place(KEY), format!("{KEY}={word} is ignored (expected all, {})", KNOWN.join(", ")));
+        findings.ignored(fields.place(KEY), format!("{KEY}={word} is ignored (expected all, {})", KNOWN.join(", ")));
     }
     KNOWN.into_iter().filter(|name| words.iter().any(|word| selects(word, name))).collect()
 }

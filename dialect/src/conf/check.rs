@@ -3,7 +3,7 @@
 use super::Consumable;
 use super::choices::{AccountingStorage, PriorityType, SelectType};
 use super::config::Config;
-use super::diagnostics::{Findings, Place};
+use super::diagnostics::{Findings, Outcome, Place, Severity};
 use super::extensions::TOPOLOGY_YAML;
 use super::globals::Globals;
 use super::parameters;
@@ -64,7 +64,7 @@ pub(super) fn check(config: &mut Config, places: &Places, findings: &mut Finding
 fn check_cpu_frequency(config: &Config, places: &Places, findings: &mut Findings) {
     let value = config.setting("CpuFreqDef").map(ToString::to_string).unwrap_or_default();
     if !value.is_empty() && CpuFrequency::parse(&value).is_err() {
-        findings.warn(places.of_setting("CpuFreqDef"), format!("CpuFreqDef={value} is ignored: it is no governor"));
+        findings.ignored(places.of_setting("CpuFreqDef"), format!("CpuFreqDef={value} is ignored: it is no governor"));
     }
 }
 
@@ -116,7 +116,12 @@ fn check_partitions(config: &mut Config, places: &Places, findings: &mut Finding
             default = Some(index);
         }
         if let Some(name) = partition.topology.as_ref().filter(|name| !has_yaml && *name != DEFAULT_NAME) {
-            findings.note(at, format!("Topology={name} has no effect without topology.yaml"));
+            findings.add(
+                Severity::Note,
+                Outcome::Ignored,
+                at,
+                format!("Topology={name} has no effect without topology.yaml"),
+            );
         }
         if partition.nodes.is_empty() {
             findings.note(at, format!("partition {} has no nodes", partition.name));
@@ -133,14 +138,16 @@ fn check_partitions(config: &mut Config, places: &Places, findings: &mut Finding
             findings.error(at, format!("Alternate of partition {} names no partition: {alternate}", partition.name));
         }
         if linear && partition.select_type_parameters.take().is_some() {
-            findings.warn(at, "SelectTypeParameters of a partition is ignored under select/linear");
+            findings.ignored(at, "SelectTypeParameters of a partition is ignored under select/linear");
         }
         if let Some(words) = &partition.select_type_parameters {
             if config.select_parameters.consumable == Consumable::Cpu {
-                findings.warn(at, "SelectTypeParameters of a partition is ignored under CR_CPU");
+                findings.ignored(at, "SelectTypeParameters of a partition is ignored under CR_CPU");
             } else if words.len() > usize::from(partition.consumes().is_some()) {
-                findings
-                    .warn(at, "SelectTypeParameters of a partition: all but one CR_Core or CR_Socket word is ignored");
+                findings.ignored(
+                    at,
+                    "SelectTypeParameters of a partition: all but one CR_Core or CR_Socket word is ignored",
+                );
             }
         }
     }
@@ -173,8 +180,10 @@ fn check_scheduler_numbers(config: &mut Config, places: &Places, findings: &mut 
             let good = value.is_empty() || TAKE_WORDS.contains(&name.as_str()) || value.parse::<u64>().is_ok();
             // A word that acts has a check of its own.
             if !good && parameters::find(key, name).is_none() {
-                findings
-                    .warn(places.of_setting(key), format!("{key} {name}={value} is not a number: the default is used"));
+                findings.ignored(
+                    places.of_setting(key),
+                    format!("{key} {name}={value} is not a number: the default is used"),
+                );
             }
             good
         });

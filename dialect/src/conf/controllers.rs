@@ -46,7 +46,7 @@ impl Controllers {
     pub(super) fn finish(self, at: Place, findings: &mut Findings) -> Vec<ControlHost> {
         if !self.hosts.is_empty() {
             for (_, at) in self.first.iter().chain(&self.second) {
-                findings.warn(*at, "ignored, since SlurmctldHost is set");
+                findings.ignored(*at, "ignored, since SlurmctldHost is set");
             }
             return self.hosts;
         }

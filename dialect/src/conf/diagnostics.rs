@@ -8,13 +8,6 @@ use std::fmt;
 /// More findings than this are counted, not kept: a binary file given by mistake must not fill memory.
 const FINDINGS_MAX: usize = 1_000;
 
-/// How a finding ends that is about a key without effect.
-pub(super) const NOT_ACTED_ON: &str = "is accepted, but this version does not act on it";
-/// The same for a key that restricts jobs or users in Slurm.
-pub(super) const NOT_ENFORCED: &str = "is accepted, but this version does not enforce it";
-/// Part of the warning about a restriction that another key overrides, as it does in Slurm.
-pub(super) const OVERRIDDEN: &str = "is not enforced, since";
-
 /// How much a finding matters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
@@ -37,6 +30,24 @@ impl Severity {
     }
 }
 
+/// What becomes of the setting that a note or a warning is about.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub enum Outcome {
+    /// It acts as in Slurm.
+    #[default]
+    Kept,
+    /// It has no effect, and would have none in Slurm either.
+    Ignored,
+    /// Slurm acts on it, and Muster does not.
+    Unsupported,
+    /// This version does not act on the key, or on these words of it.
+    NotActedOn { key: String, words: Vec<String> },
+    /// The same for a setting that restricts jobs or users in Slurm.
+    NotEnforced { key: String, words: Vec<String> },
+    /// A word of a list of options has a wrong value. `is_ignored`: it then has no effect.
+    WrongValue { word: &'static str, is_ignored: bool },
+}
+
 /// One finding. Line and column start at 1. The column counts characters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostic {
@@ -47,6 +58,7 @@ pub struct Diagnostic {
     pub message: String,
     /// For a warning that is an error in a new version: the message of that error.
     pub refusal: Option<String>,
+    pub outcome: Outcome,
 }
 
 impl fmt::Display for Diagnostic {
@@ -69,7 +81,7 @@ pub(super) struct Place {
 #[derive(Debug, Default)]
 pub(super) struct Findings {
     files: Vec<String>,
-    list: Vec<(Place, Severity, String)>,
+    list: Vec<(Place, Severity, Outcome, String)>,
     /// Not limited: there is at most one for each word and file.
     refused: Vec<Diagnostic>,
     dropped: usize,
@@ -92,21 +104,44 @@ impl Findings {
     }
 
     pub(super) fn error(&mut self, at: Place, message: impl Into<String>) {
-        self.add(Severity::Error, at, message.into());
+        self.add(Severity::Error, Outcome::Kept, at, message.into());
     }
 
+    /// Warns of a setting that acts as in Slurm.
     pub(super) fn warn(&mut self, at: Place, message: impl Into<String>) {
-        self.add(Severity::Warning, at, message.into());
+        self.add(Severity::Warning, Outcome::Kept, at, message.into());
+    }
+
+    /// Warns of a setting that has no effect, where that does no harm.
+    pub(super) fn ignored(&mut self, at: Place, message: impl Into<String>) {
+        self.add(Severity::Warning, Outcome::Ignored, at, message.into());
+    }
+
+    /// Warns of a setting that only Slurm acts on.
+    pub(super) fn unsupported(&mut self, at: Place, message: impl Into<String>) {
+        self.add(Severity::Warning, Outcome::Unsupported, at, message.into());
+    }
+
+    /// Notes that a key has no effect, or these words of it.
+    pub(super) fn not_acted_on(&mut self, at: Place, key: &str, words: Vec<String>) {
+        let message = format!("{} is accepted, but this version does not act on it", setting(key, &words));
+        self.add(Severity::Note, Outcome::NotActedOn { key: key.to_owned(), words }, at, message);
+    }
+
+    /// Warns that a restriction has no effect.
+    pub(super) fn not_enforced(&mut self, at: Place, key: &str, words: Vec<String>) {
+        let message = format!("{} is accepted, but this version does not enforce it", setting(key, &words));
+        self.add(Severity::Warning, Outcome::NotEnforced { key: key.to_owned(), words }, at, message);
     }
 
     /// A fault that a stored version may have, and a new one may not. `result`: what it leads to in a stored one.
-    pub(super) fn refuse(&mut self, at: Place, fault: String, result: &str) {
-        let warning = self.diagnostic(Severity::Warning, at, &format!("{fault}: {result}"));
+    pub(super) fn refuse(&mut self, outcome: Outcome, at: Place, fault: String, result: &str) {
+        let warning = self.diagnostic(Severity::Warning, outcome, at, format!("{fault}: {result}"));
         self.refused.push(Diagnostic { refusal: Some(fault), ..warning });
     }
 
     pub(super) fn note(&mut self, at: Place, message: impl Into<String>) {
-        self.add(Severity::Note, at, message.into());
+        self.add(Severity::Note, Outcome::Kept, at, message.into());
     }
 
     /// True when further findings are only counted: then it is not worth working out a hint.
@@ -115,35 +150,41 @@ impl Findings {
     }
 
     pub(super) fn has_errors(&self) -> bool {
-        self.list.iter().any(|(_, severity, _)| *severity == Severity::Error)
+        self.list.iter().any(|(_, severity, ..)| *severity == Severity::Error)
     }
 
     /// The findings in the order of the files and lines they point at, and then those that refuse a new version.
     pub(super) fn into_list(mut self) -> Vec<Diagnostic> {
         self.list.sort_by_key(|(at, ..)| (at.file, at.line, at.column));
-        let mut list: Vec<Diagnostic> =
-            self.list.iter().map(|(at, severity, message)| self.diagnostic(*severity, *at, message)).collect();
+        let mut list = Vec::new();
+        for (at, severity, outcome, message) in std::mem::take(&mut self.list) {
+            list.push(self.diagnostic(severity, outcome, at, message));
+        }
         list.append(&mut self.refused);
         if self.dropped > 0 {
             let message = format!("{} more findings are not shown", self.dropped);
-            list.push(self.diagnostic(Severity::Error, Place::default(), &message));
+            list.push(self.diagnostic(Severity::Error, Outcome::Kept, Place::default(), message));
         }
         list
     }
 
-    fn add(&mut self, severity: Severity, at: Place, message: String) {
+    pub(super) fn add(&mut self, severity: Severity, outcome: Outcome, at: Place, message: String) {
         // One place is reserved for an error, so that many notes cannot hide that the file is unusable.
         if self.is_full() && (severity != Severity::Error || self.has_errors()) {
             self.dropped += 1;
             return;
         }
-        self.list.push((at, severity, message));
+        self.list.push((at, severity, outcome, message));
     }
 
-    fn diagnostic(&self, severity: Severity, at: Place, message: &str) -> Diagnostic {
+    fn diagnostic(&self, severity: Severity, outcome: Outcome, at: Place, message: String) -> Diagnostic {
         let file = self.files.get(at.file as usize).cloned().unwrap_or_default();
-        Diagnostic { severity, file, line: at.line, column: at.column, message: message.to_string(), refusal: None }
+        Diagnostic { severity, file, line: at.line, column: at.column, message, refusal: None, outcome }
     }
+}
+
+fn setting(key: &str, words: &[String]) -> String {
+    if words.is_empty() { key.to_owned() } else { format!("{key}={}", words.join(",")) }
 }
 
 #[cfg(test)]

@@ -186,7 +186,7 @@ fn read_global(
         if !device.starts_with("/dev/") {
             findings.error(at, "WatchdogDevice is not a path below /dev");
         } else if lease_s == 0 {
-            findings.warn(at, "WatchdogDevice has no effect: nodes keep no leases");
+            findings.ignored(at, "WatchdogDevice has no effect: nodes keep no leases");
         } else if lease_s < WATCHED_LEASE_S_MIN {
             findings.error(at, format!("WatchdogDevice needs a LeaseSec of at least {WATCHED_LEASE_S_MIN}"));
         }

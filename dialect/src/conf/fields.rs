@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::auth::AUTH_SLURM;
-use super::diagnostics::{Findings, NOT_ACTED_ON, NOT_ENFORCED, Place};
+use super::diagnostics::{Findings, Place};
 use super::extensions::plugin_names;
 use super::keys::{self, Key, Support};
 use super::later;
@@ -67,7 +67,7 @@ impl Fields {
                     findings.warn(pair.value_at, why)
                 }
                 Remark::Error(why) => findings.error(pair.value_at, why),
-                Remark::Warning(why) => findings.warn(pair.value_at, why),
+                Remark::Warning(why) => findings.ignored(pair.value_at, why),
             }
         }
         let Some(value) = value else { return };
@@ -189,10 +189,10 @@ fn note_if_inert(key: &Key, value: &Value, at: Place, findings: &mut Findings) {
     let harmless = default.as_ref() == Some(value) || is_none_plugin(value);
     match key.support {
         Support::Inert if !harmless => {
-            findings.note(at, format!("{} {NOT_ACTED_ON}", key.name));
+            findings.not_acted_on(at, key.name, Vec::new());
         }
         Support::InertGuard if !harmless => {
-            findings.warn(at, format!("{} {NOT_ENFORCED}", key.name));
+            findings.not_enforced(at, key.name, Vec::new());
         }
         Support::Acted | Support::ActedWords(_) => note_inert_words(key, value, at, findings),
         Support::Inert | Support::InertGuard => {}
@@ -209,11 +209,10 @@ fn note_inert_words(key: &Key, value: &Value, at: Place, findings: &mut Findings
     };
     let known = key.known_words();
     // An unknown word has a warning already.
-    let is_inert = |word: &&str| keys::has_word(&known, word) && !keys::has_word(&acted, word);
-    let inert: Vec<&str> = words.iter().map(String::as_str).filter(is_inert).collect();
+    let is_inert = |word: &String| keys::has_word(&known, word) && !keys::has_word(&acted, word);
+    let inert: Vec<String> = words.into_iter().filter(is_inert).collect();
     if !inert.is_empty() {
-        let words = inert.join(",");
-        findings.note(at, format!("{}={words} {NOT_ACTED_ON}", key.name));
+        findings.not_acted_on(at, key.name, inert);
     }
 }
 
@@ -265,5 +264,10 @@ pub(super) fn report_unknown_global(pair: &Pair, findings: &mut Findings) {
 
 /// Warns about an obsolete key, and explains its replacement.
 pub(super) fn report_obsolete(row: &obsolete::Obsolete, pair: &Pair, findings: &mut Findings) {
-    findings.warn(pair.key_at, format!("{} is obsolete: {}", row.name, row.instead));
+    let message = format!("{} is obsolete: {}", row.name, row.instead);
+    if row.fate == obsolete::Fate::Ignored {
+        findings.ignored(pair.key_at, message)
+    } else {
+        findings.warn(pair.key_at, message)
+    }
 }

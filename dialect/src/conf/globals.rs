@@ -7,7 +7,7 @@ use super::choices::{
     PrologFlags, Scripts,
 };
 use super::controllers::Controllers;
-use super::diagnostics::{Findings, NOT_ACTED_ON, Place};
+use super::diagnostics::{Findings, Place};
 use super::fields::{self, Fields};
 use super::implied;
 use super::keys;
@@ -154,7 +154,7 @@ impl Globals {
     pub(super) fn health_check(&self, findings: &mut Findings) -> HealthCheck {
         if self.number("HealthCheckInterval") != 0 && self.optional("HealthCheckProgram").is_none() {
             let message = "HealthCheckInterval has no effect without HealthCheckProgram";
-            findings.warn(self.fields.place("HealthCheckInterval"), message);
+            findings.ignored(self.fields.place("HealthCheckInterval"), message);
         }
         HealthCheck {
             program: self.optional("HealthCheckProgram"),
@@ -192,10 +192,7 @@ impl Globals {
         for word in self.list(KEY) {
             match word.to_lowercase().trim_start_matches("task=").parse() {
                 Ok(seconds) => sample_s = seconds,
-                Err(_) => {
-                    let message = format!("{KEY}={word} {NOT_ACTED_ON}");
-                    findings.note(self.fields.place(KEY), message);
-                }
+                Err(_) => findings.not_acted_on(self.fields.place(KEY), KEY, vec![word]),
             }
         }
         if self.text("JobAcctGatherType") == "jobacct_gather/none" { 0 } else { sample_s }
@@ -220,7 +217,7 @@ impl Globals {
                 Some(name) => tracked.push(name),
                 None => {
                     let message = format!("AccountingStorageTRES={word} is not supported by this version: not tracked");
-                    findings.warn(self.fields.place("AccountingStorageTRES"), message);
+                    findings.unsupported(self.fields.place("AccountingStorageTRES"), message);
                 }
             }
         }

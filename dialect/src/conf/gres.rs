@@ -139,14 +139,14 @@ fn check(line: &GresConf, fields: &Fields, findings: &mut Findings) {
     }
     let is_known = |flag: &str| VARIABLE_FLAGS.contains(&flag) || OTHER_FLAGS.contains(&flag);
     for flag in line.flags.iter().filter(|flag| !is_known(flag)) {
-        findings.warn(fields.place("Flags"), format!("the flag {flag} has no effect in this version"));
+        findings.ignored(fields.place("Flags"), format!("the flag {flag} has no effect in this version"));
     }
     if line.has_flag("no_gpu_env") && line.variables() != Some(0) {
         findings.error(fields.place("Flags"), "no_gpu_env and other flags for variables are mutually exclusive");
     }
     if let Some(kind @ ("oneapi" | "nrt")) = line.auto_detect.as_deref() {
         let message = format!("AutoDetect={kind} is not supported by this version: name devices with File=");
-        findings.warn(fields.place("AutoDetect"), message);
+        findings.unsupported(fields.place("AutoDetect"), message);
     }
 }
 

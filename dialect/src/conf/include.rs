@@ -1,7 +1,7 @@
 //! Reads the root file and what it includes, in order, within stated bounds.
 
 use super::config::Config;
-use super::diagnostics::{Findings, Place};
+use super::diagnostics::{Findings, Outcome, Place};
 use super::extensions::{Extension, ExtensionFile};
 use super::lexer::{self, Line, Pair};
 use super::sent_scripts::is_script;
@@ -88,8 +88,9 @@ impl<'a> Library<'a> {
         let path = format!("{}{}", self.directory, extension.name);
         let at = Place { file: findings.open(&path), line: 0, column: 0 };
         let read = self.source.read_if_present(&path);
-        let read =
-            read.inspect_err(|why| findings.refuse(at, format!("cannot read: {why}"), "this host does not use it"));
+        let read = read.inspect_err(|why| {
+            findings.refuse(Outcome::Kept, at, format!("cannot read: {why}"), "this host does not use it")
+        });
         let text = read.ok().flatten()?;
         self.keep(&path, &text, at, findings).then_some(ExtensionFile { extension, path, text })
     }
@@ -122,7 +123,7 @@ impl<'a> Library<'a> {
                 Ok(Some(_)) => format!("it must begin with #! and have at most {SENT_SCRIPT_BYTES_MAX} bytes"),
                 Err(why) => why,
             };
-            findings.warn(at, format!("sending this program to the nodes is not supported: {why}"));
+            findings.unsupported(at, format!("sending this program to the nodes is not supported: {why}"));
         }
     }
 

@@ -1,7 +1,7 @@
 //! `job_container.conf` and `namespace.yaml`: the directories that each job has for itself.
 
 use super::config::Config;
-use super::diagnostics::{Findings, NOT_ENFORCED, Place, Severity};
+use super::diagnostics::{Findings, Place, Severity};
 use super::extensions::{ExtensionFile, JOB_CONTAINER, NAMESPACE_YAML};
 use super::fields::Fields;
 use super::hosts;
@@ -150,9 +150,12 @@ pub(super) fn report(config: &Config, place: impl Fn(&'static str) -> Place, fin
                 Some(Ok(file)) => format!("{} in {}", file.left_out.join(", "), NAMESPACE_YAML.name),
                 Some(Err(_)) | None => format!("{key} without a valid {}", NAMESPACE_YAML.name),
             },
-            other => format!("{key}={other}"),
+            other => {
+                findings.not_enforced(place(key), key, vec![other.to_owned()]);
+                continue;
+            }
         };
-        findings.warn(place(key), format!("{what} {NOT_ENFORCED}"));
+        findings.not_enforced(place(key), &what, Vec::new());
     }
 }
 

@@ -2,40 +2,44 @@
 
 use super::diagnostics::Findings;
 use super::lexer::Pair;
+use Verdict::{Ignored, Unsupported};
 
-const UNSUPPORTED: &str = "is not supported by this version";
-const IGNORED: &str = "is ignored";
+#[derive(Clone, Copy)]
+enum Verdict {
+    Unsupported,
+    Ignored,
+}
 
 /// A key, or one of its words.
 struct Row {
     key: &'static str,
     /// Empty: the whole key is new.
     word: &'static str,
-    verdict: &'static str,
+    verdict: Verdict,
     /// What holds in Muster.
     instead: &'static str,
     /// The word of 26.05 that counts in its place. Empty: none.
     replacement: &'static str,
 }
 
-const fn row(key: &'static str, word: &'static str, verdict: &'static str, instead: &'static str) -> Row {
+const fn row(key: &'static str, word: &'static str, verdict: Verdict, instead: &'static str) -> Row {
     Row { key, word, verdict, instead, replacement: "" }
 }
 
 const ROWS: &[Row] = &[
-    row("AccountingStoreFlags", "job_kv", UNSUPPORTED, "jobs have no --kv"),
+    row("AccountingStoreFlags", "job_kv", Unsupported, "jobs have no --kv"),
     Row {
         replacement: "rsmi",
-        ..row("AutoDetect", "amd", UNSUPPORTED, "it counts as rsmi, which needs AMD's library")
+        ..row("AutoDetect", "amd", Unsupported, "it counts as rsmi, which needs AMD's library")
     },
-    row("ConstrainDeviceMemory", "", UNSUPPORTED, "the memory of devices has no limit"),
-    row("DefSegmentSize", "", UNSUPPORTED, "only a job with --segment has segments"),
-    row("LogTimeFormat", "omit", IGNORED, "it only shapes Slurm's logs"),
-    row("MaxDrainedTres", "", UNSUPPORTED, "it sets no limit"),
-    row("RelayIODefaultEnabled", "", UNSUPPORTED, "the output of jobs is not relayed"),
-    row("RelayIOPlugin", "", UNSUPPORTED, "the output of jobs is not relayed"),
-    row("SelectTypeParameters", "CR_NO_DIST_TOPO", UNSUPPORTED, "tasks are distributed as without it"),
-    row("SerializerPlugins", "", IGNORED, "JSON and YAML are built in"),
+    row("ConstrainDeviceMemory", "", Unsupported, "the memory of devices has no limit"),
+    row("DefSegmentSize", "", Unsupported, "only a job with --segment has segments"),
+    row("LogTimeFormat", "omit", Ignored, "it only shapes Slurm's logs"),
+    row("MaxDrainedTres", "", Unsupported, "it sets no limit"),
+    row("RelayIODefaultEnabled", "", Unsupported, "the output of jobs is not relayed"),
+    row("RelayIOPlugin", "", Unsupported, "the output of jobs is not relayed"),
+    row("SelectTypeParameters", "CR_NO_DIST_TOPO", Unsupported, "tasks are distributed as without it"),
+    row("SerializerPlugins", "", Ignored, "JSON and YAML are built in"),
 ];
 
 /// Reports the key if it is one of 26.11. Returns whether it is.
@@ -69,7 +73,11 @@ fn find(key: &str, word: &str) -> Option<&'static Row> {
 fn report(row: &Row, pair: &Pair, findings: &mut Findings) {
     let Row { key, word, verdict, instead, .. } = row;
     let equals = if word.is_empty() { "" } else { "=" };
-    findings.warn(pair.key_at, format!("{key}{equals}{word} of Slurm 26.11 {verdict}: {instead}"));
+    let what = format!("{key}{equals}{word} of Slurm 26.11");
+    match verdict {
+        Unsupported => findings.unsupported(pair.key_at, format!("{what} is not supported by this version: {instead}")),
+        Ignored => findings.ignored(pair.key_at, format!("{what} is ignored: {instead}")),
+    }
     findings.has_later_settings = true;
 }
 

@@ -92,7 +92,7 @@ pub use choices::{
     NodeSet, Priority, PriorityType, PrologFlags, SchedulerType, Scripts, SelectParameters, SelectType,
 };
 pub use config::Config;
-pub use diagnostics::{Diagnostic, Severity};
+pub use diagnostics::{Diagnostic, Outcome, Severity};
 pub use dynamic::{NodeKeys, node_keys};
 pub use energy::{ACCT_GATHER_CONF, ENERGY_PERIOD_S_MAX, EnergyConf, InletSensor};
 pub use feed::Feed;
@@ -314,7 +314,7 @@ impl Lines {
     fn report_unused(&self, findings: &mut Findings) {
         for pairs in &self.frontends {
             let at = pairs.first().map(|pair| pair.key_at).unwrap_or_default();
-            findings.warn(at, "FrontendName is obsolete: the line is ignored, every node runs a daemon of its own");
+            findings.ignored(at, "FrontendName is obsolete: the line is ignored, every node runs a daemon of its own");
         }
     }
 }

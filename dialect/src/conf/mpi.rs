@@ -75,9 +75,8 @@ pub(super) fn report(config: &Config, findings: &mut Findings) {
         }
         let at = Place { file: findings.open(&found.file), line: found.line, column: found.column };
         match found.severity {
-            Severity::Note => findings.note(at, found.message),
-            Severity::Warning => findings.warn(at, found.message),
-            Severity::Error => findings.warn(at, format!("{}: it is ignored", found.message)),
+            Severity::Note | Severity::Warning => findings.add(found.severity, found.outcome, at, found.message),
+            Severity::Error => findings.ignored(at, format!("{}: it is ignored", found.message)),
         }
     }
 }

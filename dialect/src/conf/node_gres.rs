@@ -48,7 +48,8 @@ pub(super) fn read_list(items: &[String], types: &[String], at: Place, findings:
             None => findings.error(at, format!("Invalid GRES: {item} (expected name[:type]:count)")),
             Some(gres) if !types.contains(&gres.name) => {
                 let hint = spelling::hint(&gres.name, types.iter().map(String::as_str));
-                findings.warn(at, format!("Gres {item} is ignored: GresTypes does not name \"{}\"{hint}", gres.name));
+                findings
+                    .ignored(at, format!("Gres {item} is ignored: GresTypes does not name \"{}\"{hint}", gres.name));
             }
             Some(gres) => {
                 if list.iter().any(|other| other.name == gres.name && other.kind.is_some() != gres.kind.is_some()) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::cpus::{self, Given};
-use super::diagnostics::{Findings, Place};
+use super::diagnostics::{Findings, Outcome, Place};
 use super::fields::Fields;
 use super::hosts::{self, NODES_MAX};
 use super::keys;
@@ -266,7 +266,12 @@ fn template(first: &str, fields: &Fields, around: &Surroundings<'_>, findings: &
         reason: fields.text("Reason").filter(|reason| !reason.is_empty()).map(str::to_string),
     };
     if let Err(why) = node.listed_spec_cores() {
-        findings.refuse(fields.place("CpuSpecList"), format!("{first}: CpuSpecList: {why}"), "it is ignored");
+        findings.refuse(
+            Outcome::Ignored,
+            fields.place("CpuSpecList"),
+            format!("{first}: CpuSpecList: {why}"),
+            "it is ignored",
+        );
     }
     node
 }

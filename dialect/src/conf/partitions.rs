@@ -2,7 +2,7 @@
 
 use super::Consumable;
 use super::choices::MemoryPer;
-use super::diagnostics::{Findings, OVERRIDDEN, Place};
+use super::diagnostics::{Findings, Place};
 use super::fields::Fields;
 use super::keys;
 use super::lexer::Pair;
@@ -302,7 +302,7 @@ pub(super) fn memory(fields: &Fields, per_cpu: &str, per_node: &str, findings: &
     let of_node = fields.number(per_node).map(MemoryPer::Node);
     if of_cpu.is_some() && of_node.is_some() {
         let message = format!("{per_cpu} ignored, since it's mutually exclusive with {per_node}");
-        findings.warn(fields.place(per_cpu), message);
+        findings.ignored(fields.place(per_cpu), message);
     }
     of_node.or(of_cpu)
 }
@@ -317,7 +317,7 @@ fn allow(fields: &Fields, key: &str) -> Allow {
 fn deny(fields: &Fields, key: &str, instead: &str, findings: &mut Findings) -> Vec<String> {
     let list = fields.list(key).unwrap_or_default();
     if !list.is_empty() && allow(fields, instead) != Allow::All {
-        findings.warn(fields.place(key), format!("{key} {OVERRIDDEN} {instead} is given"));
+        findings.ignored(fields.place(key), format!("{key} is not enforced, since {instead} is given"));
         return Vec::new();
     }
     list

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use super::config::Config;
-use super::diagnostics::{Findings, Place};
+use super::diagnostics::{Findings, Outcome, Place, Severity};
 use super::fields::Fields;
 use super::globals::Globals;
 use super::hosts;
@@ -117,7 +117,12 @@ fn exclude_state(conf: &mut PowerConf, word: &str, at: Place, findings: &mut Fin
         "NOT_RESPONDING" => NodeFlags::NOT_RESPONDING,
         "RESERVED" => NodeFlags::RESERVED,
         "DYNAMIC_FUTURE" | "INVALID_REG" | "PERFCTRS" | "PLANNED" => {
-            return findings.note(at, format!("SuspendExcStates={word} has no effect: no node is in this state"));
+            return findings.add(
+                Severity::Note,
+                Outcome::Ignored,
+                at,
+                format!("SuspendExcStates={word} has no effect: no node is in this state"),
+            );
         }
         _ => return findings.error(at, format!("SuspendExcStates has an unknown state: {word}")),
     };
@@ -136,7 +141,7 @@ pub(super) fn settle(config: &mut Config, place: impl Fn(&str) -> Place, finding
         node.power = node.power.join(of_partitions, Option::or).join(config.power.times, Option::or);
     }
     if !config.power.is_on() && config.nodes.iter().any(|node| node.power.idle_ms().is_some()) {
-        findings.warn(place("SuspendTime"), "SuspendTime has no effect without SuspendProgram and ResumeProgram");
+        findings.ignored(place("SuspendTime"), "SuspendTime has no effect without SuspendProgram and ResumeProgram");
     }
     let mut excluded = excluded_partitions(config, place("SuspendExcParts"), findings);
     let text = config.setting("SuspendExcNodes").map(Value::to_string).unwrap_or_default();

@@ -25,12 +25,13 @@ pub(super) fn read(pairs: &[Pair], config: &mut Config, findings: &mut Findings)
     let Some(name) = fields.text("PowerAction") else { return };
     let at = fields.place("PowerAction");
     if config.reboot_program.as_ref().is_some_and(|program| program.eq_ignore_ascii_case(name)) {
-        findings.warn(at, format!("PowerAction={name} is not supported as RebootProgram: name its program there"));
+        findings
+            .unsupported(at, format!("PowerAction={name} is not supported as RebootProgram: name its program there"));
     }
     let words: Vec<String> = fields.text("Program").unwrap_or_default().split_whitespace().map(str::to_owned).collect();
     if words.is_empty() || !fields.text("Location").is_some_and(|location| location.eq_ignore_ascii_case("slurmctld")) {
         return findings
-            .warn(at, format!("PowerAction={name} is not supported without Location=slurmctld and a Program"));
+            .unsupported(at, format!("PowerAction={name} is not supported without Location=slurmctld and a Program"));
     }
     config.power.actions.insert(name.to_ascii_lowercase(), words);
 }

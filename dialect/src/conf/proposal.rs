@@ -6,7 +6,7 @@
 use super::extensions::{
     BUFFER_CONF, CLUSTERS, ExtensionFile, FEATURE_HELPERS, JOB_CONTAINER, NAMESPACE_YAML, TOPOLOGY_YAML,
 };
-use super::{BufferConf, Config, Diagnostic, FeatureHelpers, JobContainerFile, Parsed, Severity, file_name};
+use super::{BufferConf, Config, Diagnostic, FeatureHelpers, JobContainerFile, Outcome, Parsed, Severity, file_name};
 
 /// Finds the faults that a Lua script shows without being run.
 pub type CheckScript = fn(&ExtensionFile) -> Result<(), String>;
@@ -65,5 +65,13 @@ fn check_file(file: &ExtensionFile, config: &Config, check_script: CheckScript) 
 /// The message names the line, if there is one.
 fn fault(path: &str, message: String) -> Diagnostic {
     let refusal = Some(message.clone());
-    Diagnostic { severity: Severity::Warning, file: path.to_owned(), line: 0, column: 0, message, refusal }
+    Diagnostic {
+        severity: Severity::Warning,
+        file: path.to_owned(),
+        line: 0,
+        column: 0,
+        message,
+        refusal,
+        outcome: Outcome::Kept,
+    }
 }

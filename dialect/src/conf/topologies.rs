@@ -85,7 +85,7 @@ impl Config {
         let Some(file) = self.extension(&TOPOLOGY_YAML) else { return };
         let at = Place { file: findings.open(&file.path), line: 0, column: 0 };
         for key in BTreeSet::from_iter(topology_yaml::parse(&file.text).unwrap_or_default().unknown_keys) {
-            findings.warn(at, format!("the unknown key {key} is ignored"));
+            findings.ignored(at, format!("the unknown key {key} is ignored"));
         }
     }
 

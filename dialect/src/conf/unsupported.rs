@@ -20,7 +20,7 @@ pub(super) fn report(key: &str, value: &Value, at: Place, findings: &mut Finding
     if let ("MpiDefault", Value::Text(name)) = (key, value)
         && MpiType::parse(name).is_none()
     {
-        findings.warn(at, format!("{key}={name} is not supported by this version: none is used"));
+        findings.unsupported(at, format!("{key}={name} is not supported by this version: none is used"));
     }
     let holds = |wanted: &str| match value {
         Value::Text(text) => text == wanted,
@@ -31,7 +31,7 @@ pub(super) fn report(key: &str, value: &Value, at: Place, findings: &mut Finding
         let message = format!("{key}={unsupported} is not supported by this version: {instead}");
         match severity {
             Severity::Error => findings.error(at, message),
-            Severity::Warning | Severity::Note => findings.warn(at, message),
+            Severity::Warning | Severity::Note => findings.unsupported(at, message),
         }
     }
 }

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{ALL, DISABLE_GPU_ACCT, IDLE_GPU_END, IDLE_GPU_WARN, REPLICA_PORT, REST_PORT, Word, find};
+use super::{ALL, DEFAULT_IS_USED, DISABLE_GPU_ACCT, IDLE_GPU_END, IDLE_GPU_WARN, REPLICA_PORT, REST_PORT, Word, find};
 use crate::conf::Config;
-use crate::conf::diagnostics::{Findings, NOT_ACTED_ON, Place};
+use crate::conf::diagnostics::{Findings, Outcome, Place, Severity};
 use crate::conf::globals::Globals;
 
 pub(in crate::conf) fn check_values(globals: &Globals, findings: &mut Findings) {
@@ -15,10 +15,11 @@ pub(in crate::conf) fn check_values(globals: &Globals, findings: &mut Findings) 
             let Some(result) = word.if_wrong else { continue };
             let at = globals.fields.place(key);
             let fault = format!("{key} {}={value} is not {}", word.name, word.takes);
+            let outcome = Outcome::WrongValue { word: word.name, is_ignored: result == DEFAULT_IS_USED };
             if word.is_own() {
-                findings.refuse(at, fault, result);
+                findings.refuse(outcome, at, fault, result);
             } else {
-                findings.warn(at, format!("{fault}: {result}"));
+                findings.add(Severity::Warning, outcome, at, format!("{fault}: {result}"));
             }
         }
     }
@@ -31,30 +32,30 @@ fn check_idle_gpus(globals: &Globals, findings: &mut Findings) {
     let has_samples = globals.text("JobAcctGatherType") != "jobacct_gather/none" && !has(&DISABLE_GPU_ACCT);
     let at = globals.fields.place(IDLE_GPU_WARN.key);
     if has(&IDLE_GPU_END) && !has(&IDLE_GPU_WARN) {
-        findings.warn(at, format!("{} has no effect without {}", IDLE_GPU_END.name, IDLE_GPU_WARN.name));
+        findings.ignored(at, format!("{} has no effect without {}", IDLE_GPU_END.name, IDLE_GPU_WARN.name));
     } else if has(&IDLE_GPU_WARN) && !has_samples {
         let needs = "it needs a JobAcctGatherType, and no DisableGPUAcct";
-        findings.warn(at, format!("{} has no effect: {needs}", IDLE_GPU_WARN.name));
+        findings.ignored(at, format!("{} has no effect: {needs}", IDLE_GPU_WARN.name));
     }
 }
 
-/// Two daemons or services of one host cannot listen on the same port.
 /// The other words of `SwitchParameters` belong to Slingshot, and some of them have names of any form.
 pub(in crate::conf) fn report_switch_words(globals: &Globals, findings: &mut Findings) {
     const KEY: &str = "SwitchParameters";
     let is_other = |word: &String| !crate::conf::keys::has_word(&[super::IMEX_CHANNELS.name], word);
     let others: Vec<String> = globals.list(KEY).into_iter().filter(is_other).collect();
     if !others.is_empty() {
-        findings.note(globals.fields.place(KEY), format!("{KEY}={} {NOT_ACTED_ON}", others.join(",")));
+        findings.not_acted_on(globals.fields.place(KEY), KEY, others);
     }
 }
 
+/// Two daemons or services of one host cannot listen on the same port.
 pub(in crate::conf) fn check_ports(config: &Config, at: Place, findings: &mut Findings) {
     let is_of_controller = |addr: &str| config.slurmctld_hosts.iter().any(|host| host.addr == addr);
     for word in [REPLICA_PORT, REST_PORT] {
         let Some(port) = config.word_number::<u16>(&word) else { continue };
         let (owner, result) = if port == config.slurmctld_ports.0 {
-            let result = if word == REPLICA_PORT { "the default is used" } else { "the REST API has no port" };
+            let result = if word == REPLICA_PORT { DEFAULT_IS_USED } else { "the REST API has no port" };
             ("SlurmctldPort".to_owned(), result)
         } else if word == REST_PORT && port == config.replica_port() {
             ("the port between controllers".to_owned(), "the REST API has no port")
@@ -63,7 +64,8 @@ pub(in crate::conf) fn check_ports(config: &Config, at: Place, findings: &mut Fi
         } else {
             continue;
         };
-        findings.refuse(at, format!("{} {}={port} is also {owner}", word.key, word.name), result);
+        let outcome = if result == DEFAULT_IS_USED { Outcome::Ignored } else { Outcome::Kept };
+        findings.refuse(outcome, at, format!("{} {}={port} is also {owner}", word.key, word.name), result);
     }
 }
 

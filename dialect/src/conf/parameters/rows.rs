@@ -7,6 +7,9 @@ use super::WordType::{
 };
 use super::{Late, Word};
 
+/// The usual result of a wrong value.
+pub(super) const DEFAULT_IS_USED: &str = "the default is used";
+
 const COUNT: WordType = WordType::COUNT;
 
 /// The errors that NVIDIA's catalog of Xids ascribes to the GPU, its memory or its links, and that need a reset.
@@ -164,8 +167,8 @@ rows! {
     _: word("TLSParameters", "ctld_cert_file", Text, "ctld_cert.pem", "The certificate of a controller."),
     _: word("TLSParameters", "ctld_cert_key_file", Text, "ctld_cert_key.pem", "Its key."),
     _: word("TLSParameters", "load_system_certificates", Flag, "", "It only causes a warning."),
-    _: word("TLSParameters", "muster_client_cert_file", Text, "", "The certificate of a user. `%n` is the user.").if_wrong(Some("the default is used")),
-    _: word("TLSParameters", "muster_client_cert_key_file", Text, "", "Its key.").if_wrong(Some("the default is used")),
+    _: word("TLSParameters", "muster_client_cert_file", Text, "", "The certificate of a user. `%n` is the user.").if_wrong(Some(DEFAULT_IS_USED)),
+    _: word("TLSParameters", "muster_client_cert_key_file", Text, "", "Its key.").if_wrong(Some(DEFAULT_IS_USED)),
     _: word("TLSParameters", "muster_clients", Choice(&["plain", "tls", "mutual"]), "tls", "`tls`: commands use TLS and check the controller, and munge proves the user. `mutual`: they also need a certificate for that user. `plain`: they use no TLS, which saves the handshake, but requests can be read on the network.").if_wrong(Some("the strictest value, mutual, is used")),
     _: word("TLSParameters", "muster_migrate", Choice(&["accept", "dial"]), "", "The step of introducing TLS."),
     _: word("TLSParameters", "slurmd_cert_file", Text, "slurmd_cert.pem", "The certificate of a node."),
@@ -187,7 +190,7 @@ const fn word(
     let result = match takes {
         Flag => "the word counts as set",
         Text if default.is_empty() => "the empty value is used",
-        _ => "the default is used",
+        _ => DEFAULT_IS_USED,
     };
     Word { key, name, takes, default, help, if_wrong: Some(result), late: None }
 }

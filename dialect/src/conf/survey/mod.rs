@@ -7,7 +7,7 @@ mod other_files;
 
 pub use other_files::{OTHER_FILES, other_file};
 
-use super::diagnostics::{Diagnostic, Findings, NOT_ACTED_ON, NOT_ENFORCED, OVERRIDDEN, Severity};
+use super::diagnostics::{Diagnostic, Findings, Outcome, Severity};
 use super::keys::without_effect::{Consequence, consequence};
 use super::keys::{self, Support};
 use super::lexer::{self, Line, Pair};
@@ -81,9 +81,6 @@ const RESTRICTIONS: &[&str] = &[
     "RootOnly",
 ];
 
-/// A warning with one of these phrases says that a setting has no effect, and that this does no harm.
-const SIGNS_OF_NO_EFFECT: [&str; 4] = ["ignored", "no effect", "the default is used", OVERRIDDEN];
-
 /// The verdicts on all keys in slurm.conf, its includes and its sister files, sorted, each once.
 pub fn of_keys(parsed: &Parsed) -> Vec<Verdict> {
     let mut verdicts: Vec<Verdict> = parsed.diagnostics.iter().flat_map(of_finding).collect();
@@ -105,21 +102,21 @@ pub fn of_keys(parsed: &Parsed) -> Vec<Verdict> {
 
 /// A finding about several words gives a verdict for each.
 fn of_finding(found: &Diagnostic) -> Vec<Verdict> {
-    let (file, message) = (file_name(&found.file).to_owned(), &found.message);
-    let named = |effect, end| Some((effect, message.strip_suffix(end)?.trim_end()));
-    if let Some((effect, what)) = named(Effect::Ignored, NOT_ACTED_ON).or(named(Effect::NotEnforced, NOT_ENFORCED)) {
-        return match what.split_once('=') {
-            Some((key, words)) => words.split(',').map(|word| without_effect(effect, &file, key, Some(word))).collect(),
-            None => vec![without_effect(effect, &file, what, None)],
-        };
-    }
-    let (effect, remark) = match found.severity {
-        Severity::Error => (Effect::Error, format!("line {}: {message}", found.line)),
-        _ if message.contains("not supported") => (Effect::Differs, message.clone()),
-        _ if SIGNS_OF_NO_EFFECT.iter().any(|words| message.contains(words)) => (Effect::Ignored, message.clone()),
-        _ => (Effect::Kept, message.clone()),
+    let file = file_name(&found.file);
+    let verdict = |effect, remark| vec![Verdict { effect, file: file.to_owned(), remark, what: String::new() }];
+    let each = |least, key: &str, words: &[String]| match words {
+        [] => vec![without_effect(least, file, key, None)],
+        _ => words.iter().map(|word| without_effect(least, file, key, Some(word))).collect(),
     };
-    vec![Verdict { effect, file, remark, what: String::new() }]
+    let message = found.message.clone();
+    match &found.outcome {
+        _ if found.severity == Severity::Error => verdict(Effect::Error, format!("line {}: {message}", found.line)),
+        Outcome::NotActedOn { key, words } => each(Effect::Ignored, key, words),
+        Outcome::NotEnforced { key, words } => each(Effect::NotEnforced, key, words),
+        Outcome::Unsupported => verdict(Effect::Differs, message),
+        Outcome::Ignored | Outcome::WrongValue { is_ignored: true, .. } => verdict(Effect::Ignored, message),
+        Outcome::Kept | Outcome::WrongValue { is_ignored: false, .. } => verdict(Effect::Kept, message),
+    }
 }
 
 /// `least`: the effect if the setting does no harm.
@@ -143,8 +140,9 @@ fn of_pair(pair: &Pair, line: &[Pair], path: &str, findings: &[Diagnostic]) -> O
     let mut what = row.map_or(&pair.key[..], |key| key.name).to_owned();
     let effect = match row.map(|key| key.support) {
         _ if let Some(acted) = row.and_then(keys::Key::acted_words) => {
-            let is_dropped = |word: &str| {
-                findings.iter().filter(is_here).any(|it| it.message.contains(&format!(" {word} is not a")))
+            let is_dropped = |item: &str| {
+                let mut outcomes = findings.iter().filter(is_here).map(|it| &it.outcome);
+                outcomes.any(|it| matches!(it, Outcome::WrongValue { word, .. } if keys::has_word(&[word], item)))
             };
             let words: Vec<&str> =
                 pair.value.split(',').filter(|word| keys::has_word(&acted, word) && !is_dropped(word)).collect();
