@@ -6,8 +6,9 @@ struct Section<'a> {
     items: Vec<&'a str>,
 }
 
-/// Sections with the same heading become one, in which each line stands once.
-pub(super) fn merge<'a>(texts: impl IntoIterator<Item = &'a str>) -> String {
+/// Sections with the same heading become one, in which each line stands once. `names_cluster`: whether a line says what
+/// one cluster has or lacks.
+pub(super) fn merge<'a>(texts: impl IntoIterator<Item = &'a str>, names_cluster: impl Fn(&str) -> bool) -> String {
     let mut merged: Vec<Section<'_>> = Vec::new();
     for text in texts {
         let mut next = 0;
@@ -32,11 +33,6 @@ pub(super) fn merge<'a>(texts: impl IntoIterator<Item = &'a str>) -> String {
     lines.collect()
 }
 
-/// Whether the line says what one cluster has or lacks.
-pub(super) fn names_cluster(line: &str) -> bool {
-    line.contains(" on cluster ")
-}
-
 fn sections(text: &str) -> Vec<Section<'_>> {
     let mut sections = Vec::new();
     for line in text.split_inclusive('\n') {
@@ -57,9 +53,9 @@ mod tests {
         let alpha = " Associations =\n  C = alpha\n Settings\n  MaxJobs = 3\n";
         let beta = " Adding User(s)\n  bob\n Associations =\n  C = beta\n Settings\n  MaxJobs = 3\n";
         let both = " Adding User(s)\n  bob\n Associations =\n  C = alpha\n  C = beta\n Settings\n  MaxJobs = 3\n";
-        assert_eq!(merge([alpha, beta]), both);
+        assert_eq!(merge([alpha, beta], |_| false), both);
         assert_eq!(
-            merge(["x on cluster a\nNothing\n", "x on cluster b\nNothing\n"]),
+            merge(["x on cluster a\nNothing\n", "x on cluster b\nNothing\n"], |line| line.starts_with('x')),
             "x on cluster a\nx on cluster b\nNothing\n"
         );
     }

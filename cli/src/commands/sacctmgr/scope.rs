@@ -47,4 +47,6 @@ pub(super) struct AllParts {
     pub(super) directories: Vec<Directory>,
     /// The questions that the user has said yes to. None is asked twice.
     pub(super) confirmed: RefCell<BTreeSet<String>>,
+    /// The lines of the parts' texts that say what one cluster has or lacks, without their line ends.
+    pub(super) cluster_lines: RefCell<BTreeSet<String>>,
 }

@@ -128,6 +128,14 @@ impl Session {
         self.rehearsal.is_some() || to_stdout(text)
     }
 
+    /// Returns `line`, which says what this cluster has or lacks. The text for several clusters keeps it for each of them.
+    pub(super) fn about_cluster(&self, line: String) -> String {
+        if let Some(part) = self.part() {
+            part.shared.cluster_lines.borrow_mut().insert(line.clone());
+        }
+        line
+    }
+
     /// Prints a list as JSON or YAML.
     pub(super) fn print_data(&self, notation: Notation, members: impl FnOnce(&mut Writer<'_>)) -> Result<(), Stop> {
         match notation.print(self.reach()?, members) {
@@ -252,7 +260,8 @@ impl Plan<'_> {
     pub(super) fn commit_reset(self) -> Result<(), Stop> {
         let cluster = self.session.site.config.cluster_name.clone();
         if self.session.site.is_other() {
-            return self.commit(&format!("Resetting on cluster {cluster}\n"));
+            let line = self.session.about_cluster(format!("Resetting on cluster {cluster}"));
+            return self.commit(&format!("{line}\n"));
         }
         self.commit(&format!("No cluster specified, resetting on local cluster {cluster}\n"))
     }

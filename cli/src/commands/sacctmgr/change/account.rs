@@ -26,7 +26,7 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
         .plan(as_defined_elsewhere(session, &change), " error: Only admins/operators/coordinators can add accounts")?;
     if plan.effects.all.is_empty() {
         let cluster = &session.site.config.cluster_name;
-        let line = |name| format!(" Already existing account {name} on cluster {cluster}");
+        let line = |name| session.about_cluster(format!(" Already existing account {name} on cluster {cluster}"));
         return Err(Stop::told(change.names.iter().map(line).collect::<Vec<_>>().join("\n")));
     }
     let mut new = plan.effects.names(Kind::Account);

@@ -49,10 +49,8 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
     }
     if !copied.is_empty() {
         let cluster = session.cluster();
-        text += &format!(
-            " Adding QOS(s) on cluster {cluster}, with the settings of the other clusters\n{}",
-            lines(&copied)
-        );
+        let heading = format!(" Adding QOS(s) on cluster {cluster}, with the settings of the other clusters");
+        text += &format!("{}\n{}", session.about_cluster(heading), lines(&copied));
     }
     plan.commit(&text)
 }

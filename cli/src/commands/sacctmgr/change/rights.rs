@@ -30,10 +30,11 @@ pub(super) fn commit_with_rights(session: &Session, plan: Plan<'_>, text: &str) 
         return plan.commit(text);
     }
     let cluster = session.cluster();
+    let with_rights = |heading: String| format!("{text}{}\n{lines}", session.about_cluster(heading));
     match plan.with(changes) {
-        Ok(whole) => whole.commit(&format!("{text} Rights on cluster {cluster}, as on the others\n{lines}")),
+        Ok(whole) => whole.commit(&with_rights(format!(" Rights on cluster {cluster}, as on the others"))),
         // A coordinator may add a user, and may not make an administrator.
-        Err(_) => plan.commit(&format!("{text} Rights on cluster {cluster} that an administrator must give\n{lines}")),
+        Err(_) => plan.commit(&with_rights(format!(" Rights on cluster {cluster} that an administrator must give"))),
     }
 }
 

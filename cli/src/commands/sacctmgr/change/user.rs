@@ -31,7 +31,7 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
         return Err(Stop::error(" Need name of account to add user to."));
     }
     confirm_unknown(session, &directory, &change.names)?;
-    let skipped = leave_out_unknown(&directory, &mut change);
+    let skipped = leave_out_unknown(session, &directory, &mut change);
     if !skipped.is_empty() && change.accounts.is_empty() {
         return Err(nothing_new(&skipped));
     }
@@ -65,7 +65,7 @@ fn confirm_unknown(session: &Session, directory: &Directory, names: &[String]) -
 }
 
 /// Removes the accounts that do not exist from the change. Returns a line for each of them.
-fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> String {
+fn leave_out_unknown(session: &Session, directory: &Directory, change: &mut AddUsers) -> String {
     // With `PrivateData`, the caller may not see which accounts there are.
     let is_hidden = !directory.accounts.contains_key(ROOT);
     let (known, unknown): (Vec<_>, Vec<_>) =
@@ -74,8 +74,8 @@ fn leave_out_unknown(directory: &Directory, change: &mut AddUsers) -> String {
     if unknown.contains(&change.default_account) {
         change.default_account.clear();
     }
-    let line = |name: &String| format!("No account {name} on cluster {}, skipping.\n", directory.cluster);
-    unknown.iter().map(line).collect()
+    let line = |name: &String| format!("No account {name} on cluster {}, skipping.", directory.cluster);
+    unknown.iter().map(|name| session.about_cluster(line(name)) + "\n").collect()
 }
 
 pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Result<(), Stop> {

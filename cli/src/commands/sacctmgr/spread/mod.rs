@@ -13,7 +13,7 @@ mod statements;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-use super::merged_text::{merge, names_cluster};
+use super::merged_text::merge;
 use super::parse::cluster;
 use super::parse::statement::Statement;
 use super::scope::{AllParts, Part, Scope};
@@ -55,7 +55,8 @@ pub(super) fn run(session: &Session, command: &Command<'_>, in_one: InOne<'_>) -
     share_settings(&mut parts, command, in_one)?;
     let planned: Vec<_> = parts.iter().map(|it| (it.session.cluster(), it.part().requests.borrow().concat())).collect();
     if planned.iter().all(|(_, changes)| changes.is_empty()) {
-        return Err(Stop::told(merge(parts.iter().filter_map(|it| it.unchanged.as_deref())).trim_end_matches('\n')));
+        let unchanged = parts.iter().filter_map(|it| it.unchanged.as_deref());
+        return Err(Stop::told(merge(unchanged, |line| names_cluster(&parts, line)).trim_end_matches('\n')));
     }
     licenses::check(&parts[0].part().shared.directories, &planned)?;
     if !session.show(&text(&parts)) {
@@ -120,7 +121,12 @@ fn share_settings(parts: &mut [ClusterChange], command: &Command<'_>, in_one: In
 fn text(parts: &[ClusterChange]) -> String {
     let changes: Vec<String> = parts.iter().map(|it| it.part().text.borrow().clone()).collect();
     let unchanged = parts.iter().filter_map(|it| it.unchanged.as_deref()).flat_map(|text| text.split_inclusive('\n'));
-    merge(changes.iter().map(String::as_str)) + &unchanged.filter(|line| names_cluster(line)).collect::<String>()
+    let kept: String = unchanged.filter(|line| names_cluster(parts, line)).collect();
+    merge(changes.iter().map(String::as_str), |line| names_cluster(parts, line)) + &kept
+}
+
+fn names_cluster(parts: &[ClusterChange], line: &str) -> bool {
+    parts.first().is_some_and(|it| it.part().shared.cluster_lines.borrow().contains(line.trim_end_matches('\n')))
 }
 
 /// A cluster that fails does not keep the later ones from their change.
