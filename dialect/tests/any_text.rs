@@ -35,7 +35,7 @@ fn feed(text: &str) {
     let _ = exit_code::ExitCode::parse(text);
     let _ = signal::Warning::parse(text);
     let _ = state::StateFilter::parse(text);
-    let _ = state::NodeState::new(state::NodeBase::Idle, state::NodeFlags::NONE).matches_filter(text);
+    let _ = state::NodeState::new(state::NodeBase::Idle, state::NodeFlags::NONE).matches_word(text);
     let _ = script::check(text.as_bytes());
     let _ = script::directives(&format!("#!\n#SBATCH{text}"), "#SBATCH");
     let _ = pattern::expand(text, &JOB, &PLACE) + &pattern::show(text, "/w", &JOB, "n1");

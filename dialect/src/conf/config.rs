@@ -221,11 +221,6 @@ impl Config {
         self.partitions.iter().find(|partition| partition.name == name)
     }
 
-    /// The partition for jobs that name none.
-    pub fn default_partition(&self) -> Option<&PartitionConf> {
-        self.partitions.iter().find(|partition| partition.default)
-    }
-
     /// The nodes of a partition, in the order of the file.
     pub fn nodes_of<'a>(&'a self, partition: &'a PartitionConf) -> impl Iterator<Item = &'a NodeConf> {
         partition.nodes.iter().filter_map(|index| self.nodes.get(*index as usize))

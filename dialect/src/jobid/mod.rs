@@ -5,6 +5,3 @@ mod spec;
 
 pub use array::{ARRAY_IDS_MAX, ArrayError, ArraySpec, TEXT_BYTES_DEFAULT, print_ids};
 pub use spec::{ArraySel, JobIdError, JobSpec};
-
-/// A step as a job id names it.
-pub type StepSel = crate::step::StepId;

@@ -238,12 +238,6 @@ impl NodeState {
         self.matches_base(&word).or_else(|| self.matches_flag(&word)).map(|matches| matches != is_negated)
     }
 
-    /// One condition of `sinfo -t`: words joined by `&`, which must all match. Commas separate conditions.
-    #[must_use]
-    pub fn matches_filter(self, condition: &str) -> Option<bool> {
-        condition.split('&').map(|word| self.matches_word(word)).try_fold(true, |all, one| one.map(|one| all && one))
-    }
-
     fn matches_base(self, word: &str) -> Option<bool> {
         Some(match word {
             "all" => true,
@@ -336,9 +330,6 @@ mod tests {
         assert_eq!(draining.matches_word("alloc"), Some(true));
         assert_eq!(draining.matches_word("nosuchstate"), None);
         assert_eq!(draining.matches_word("down*"), None);
-        assert_eq!(draining.matches_filter("mix&drain"), Some(true));
-        assert_eq!(draining.matches_filter("mix&maint"), Some(false));
-        assert_eq!(draining.matches_filter("mix&x"), None);
         assert_eq!(NodeState::new(NodeBase::Idle, F::DRAIN).matches_word("IDLE"), Some(true));
         assert!(SINFO_STATES.split(',').all(|word| draining.matches_word(word).is_some()));
     }

@@ -55,11 +55,6 @@ impl Limits {
         self.tres.get(&kind).into_iter().flat_map(|list| list.0.iter()).map(|(name, value)| (name, *value))
     }
 
-    /// The limit of one resource.
-    pub fn of_resource(&self, kind: LimitKind, name: &TresName) -> Option<u64> {
-        self.tres.get(&kind)?.0.get(name).copied()
-    }
-
     /// Whether there is none.
     pub fn is_empty(&self) -> bool {
         self.numbers.is_empty() && self.tres.is_empty()

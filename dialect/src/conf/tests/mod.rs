@@ -74,7 +74,7 @@ fn the_configuration_of_2012_reads_with_one_line_for_each_obsolete_key() {
     assert!(config.task_plugins.is_empty());
     let node = config.node("mtj-VirtualBox").expect("the only node");
     assert_eq!((node.cpus, node.real_memory_mib, node.port), (1, 1, 6818));
-    let partition = config.default_partition().expect("debug");
+    let partition = config.partitions.iter().find(|it| it.default).expect("debug");
     assert_eq!((partition.name.as_str(), partition.max_time), ("debug", TimeLimit::Unlimited));
     assert_eq!(config.nodes_of(partition).count(), 1);
 }
@@ -129,7 +129,7 @@ fn partitions_resolve_node_sets_all_and_defaults() {
     let all = config.partition("all").expect("configured");
     assert_eq!((all.nodes.len(), all.hidden, all.max_nodes), (20, true, Some(4)));
     assert_eq!(all.def_mem, Some(MemoryPer::Node(100)));
-    assert_eq!(config.default_partition().map(|partition| partition.name.as_str()), Some("cpu"));
+    assert_eq!(config.partitions.iter().find(|it| it.default).map(|partition| partition.name.as_str()), Some("cpu"));
     assert_eq!(config.partition("empty").map(|partition| partition.state), Some(PartitionState::Inactive));
 }
 
