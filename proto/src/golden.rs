@@ -19,7 +19,7 @@ impl Sample {
         let path = std::any::type_name::<M>();
         let name = path.rsplit("::").next().unwrap_or(path).to_owned();
         let again = |bytes: &[u8]| Ok(M::decode(bytes)?.encode_to_vec());
-        Self { name, hex: hex(&message.encode_to_vec()), again }
+        Self { name, hex: hex::encode(&message.encode_to_vec()), again }
     }
 
     /// One of several samples of the same message.
@@ -37,10 +37,6 @@ fn message(name: &str) -> &str {
     name.split('.').next().unwrap_or(name)
 }
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 /// One line for each error: a sample without a line, or a line that does not decode and encode to the same bytes.
 pub fn breaches(lines: &str, samples: &[Sample]) -> Vec<String> {
     let golden: Vec<(&str, &str)> = lines.lines().map(|line| line.split_once('\t').unwrap_or((line, ""))).collect();
@@ -53,19 +49,12 @@ fn not_as_it_was(name: &str, line: &str, samples: &[Sample]) -> Option<String> {
     let Some(known) = samples.iter().find(|sample| sample.message() == message(name)) else {
         return Some(format!("{name} is of no message of today"));
     };
-    let Some(bytes) = bytes(line) else { return Some(format!("{name}: {line:?} is not hexadecimal")) };
+    let Some(bytes) = hex::decode(line).ok() else { return Some(format!("{name}: {line:?} is not hexadecimal")) };
     match (known.again)(&bytes) {
         Ok(written) if written == bytes => None,
-        Ok(written) => Some(format!("{name}: {line} is written again as {}", hex(&written))),
+        Ok(written) => Some(format!("{name}: {line} is written again as {}", hex::encode(written))),
         Err(why) => Some(format!("{name}: {line}: {why}")),
     }
-}
-
-fn bytes(hex: &str) -> Option<Vec<u8>> {
-    if !hex.len().is_multiple_of(2) || !hex.is_ascii() {
-        return None;
-    }
-    (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).ok()).collect()
 }
 
 #[cfg(test)]

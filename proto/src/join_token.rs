@@ -14,5 +14,5 @@ pub fn hash_of(secret: &[u8]) -> [u8; HASH_BYTES] {
 
 /// The name of a token in listings and messages. It reveals nothing about the secret.
 pub fn id_of(hash: &[u8]) -> String {
-    hash.iter().take(ID_BYTES).map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(&hash[..hash.len().min(ID_BYTES)])
 }

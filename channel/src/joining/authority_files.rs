@@ -7,7 +7,6 @@ use muster_proto::durable::{AuthorityStage, Trust};
 
 use super::error::JoinError;
 use super::keys::{lock_controller_files, sign_controller};
-use super::token::hex;
 use crate::home::{Home, make_folder, replace_file};
 use crate::peers::identity::{KeyId, Role};
 use crate::tls::{Addresses, Authority, Certificate, IssueError, Key, TrustFile};
@@ -100,7 +99,7 @@ pub fn store_next_key(home: &Home, key: &Key) -> Result<(), JoinError> {
 
 /// Each key has its own file, because a repeated request makes a second key while the log keeps the first.
 fn next_key(home: &Home, id: KeyId) -> PathBuf {
-    home.next_authority_keys().join(format!("{}.pem", hex(&id)))
+    home.next_authority_keys().join(format!("{}.pem", hex::encode(id)))
 }
 
 /// The next stage relies on these files, also after a power failure.

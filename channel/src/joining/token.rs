@@ -59,18 +59,13 @@ impl JoinToken {
 
     /// The text, with the secret.
     pub fn reveal(&self) -> String {
-        let authority = self.authority.map_or_else(|| NO_AUTHORITY.to_owned(), |key| hex(&key));
-        format!("{PREFIX}{}.{authority}@{}", hex(&self.secret), self.controllers.join(","))
+        let authority = self.authority.map_or_else(|| NO_AUTHORITY.to_owned(), |key| hex::encode(&key));
+        format!("{PREFIX}{}.{authority}@{}", hex::encode(&self.secret), self.controllers.join(","))
     }
 }
 
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 fn from_hex<const N: usize>(text: &str) -> Option<[u8; N]> {
-    let digits: Vec<u32> = text.chars().map(|digit| digit.to_digit(16)).collect::<Option<_>>()?;
-    (digits.len() == 2 * N).then(|| std::array::from_fn(|at| (digits[2 * at] * 16 + digits[2 * at + 1]) as u8))
+    hex::decode(text).ok()?.try_into().ok()
 }
 
 #[cfg(test)]
@@ -85,7 +80,7 @@ mod tests {
         assert!(JoinToken::parse(&format!("muster join '{}'\n", token.reveal())).unwrap() == token);
         assert!(JoinToken::parse(&plain.reveal()).unwrap() == plain);
         let text = token.reveal();
-        let without_fingerprint = text.replace(&hex(&[1; 32]), "");
+        let without_fingerprint = text.replace(&hex::encode([1; 32]), "");
         for bad in
             ["", &text[1..], &text[..60], &text[..text.len() - 1], &text.replace("a7", "é"), &without_fingerprint]
         {

@@ -266,7 +266,7 @@ fn self_signed(cluster: &str, key: &KeyPair, begins_s: u64, ends_s: u64) -> Resu
 /// The name contains a hash of the key, so that two clusters with the same name have different authorities.
 fn common_name(cluster: &str, key: &KeyPair) -> String {
     let hash = Sha256::digest(key.public_key_raw());
-    let short: String = hash.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
+    let short = hex::encode(&hash[..4]);
     format!("Muster {cluster} {short}")
 }
 

@@ -17,7 +17,7 @@ use prost::Message;
 
 use super::flags::RestoredConfig;
 use super::plan::Plan;
-use super::store::{accepts_connections, give_to_slurm_user, hex, sole_voter};
+use super::store::{accepts_connections, give_to_slurm_user, sole_voter};
 use super::{address, tls};
 
 pub(super) fn open(file: &Path) -> Result<BufReader<File>> {
@@ -28,7 +28,7 @@ pub(super) fn open(file: &Path) -> Result<BufReader<File>> {
 /// Prints what the snapshot contains.
 pub(super) fn inspect(file: &Path) -> Result<()> {
     let info = muster_raft_store::inspect(open(file)?).with_context(|| file.display().to_string())?;
-    println!("cluster     {} ({})", info.cluster_name, hex(&info.cluster_id));
+    println!("cluster     {} ({})", info.cluster_name, hex::encode(&info.cluster_id));
     println!("generation  {}", info.generation);
     println!("entry       {} of term {}", info.index, info.term);
     println!("time        {}", date::iso((info.cluster_ms / 1_000).cast_signed(), &muster_channel::time_zone()));

@@ -6,7 +6,7 @@ use anyhow::{Result, bail};
 use muster_raft_store::{OlderJobs, Recovered, survivor};
 
 use super::plan::Plan;
-use super::store::{hex, own_store, running_controllers, sole_voter};
+use super::store::{own_store, running_controllers, sole_voter};
 
 const MAY_BE_LOST: &str = "\
 With --recover the cluster continues with this controller alone, in a new generation. Do that only if a majority of the
@@ -59,7 +59,7 @@ fn describe(plan: &Plan, found: &Recovered) -> String {
         plan.state_dir.display(),
         found.identity.replica,
         found.identity.name,
-        hex(&found.identity.cluster_id),
+        hex::encode(&found.identity.cluster_id),
         found.identity.generation,
         members.join(", "),
         found.last_term,

@@ -69,7 +69,3 @@ fn give(plan: &Plan, path: &Path) -> Result<()> {
     }
     std::os::unix::fs::lchown(path, Some(plan.user.uid.as_raw()), Some(plan.user.gid.as_raw())).with_context(at)
 }
-
-pub(super) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
-}

@@ -50,7 +50,7 @@ fn check(answer: &[u8], about: &str) {
     let has = |what: &[u8]| answer.windows(what.len()).any(|part| part == what);
     for bytes in [SCRIPT, ENVIRONMENT, OF_STEP] {
         let name = Sha256::digest(bytes);
-        let digits: String = name[..8].iter().map(|byte| format!("{byte:02x}")).collect();
+        let digits = hex::encode(&name[..8]);
         assert!(!has(&name[..8]) && !has(digits.as_bytes()) && !has(bytes), "{about}");
     }
     assert!(!has(MULTI_PROG), "{about}");

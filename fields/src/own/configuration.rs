@@ -7,8 +7,6 @@ use muster_proto::wire::{ConfigVersionInfo, HostConfig};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::hex;
-
 /// A version of the configuration, without its files.
 #[derive(Serialize, JsonSchema)]
 pub struct ConfigVersion {
@@ -27,7 +25,7 @@ pub struct ConfigVersion {
 impl From<ConfigVersionInfo> for ConfigVersion {
     fn from(info: ConfigVersionInfo) -> Self {
         let ConfigVersionInfo { version, applied_ms, by_uid, by_user, host, source, why, hash, .. } = info;
-        Self { version, applied_ms, by_uid, by_user, host, source, why, hash: hex(&hash) }
+        Self { version, applied_ms, by_uid, by_user, host, source, why, hash: hex::encode(&hash) }
     }
 }
 

@@ -57,7 +57,7 @@ pub use node_faults::NodeFaults;
 pub use outage::{end_of_lease, running_jobs_without_leader};
 pub use output_file::OutputFile;
 pub use remarks::{NO_LEADER, Remark};
-pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, hex, tell_problems};
+pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, tell_problems};
 pub use topology::{Topology, nodes_below, topologies_in_force};
 pub use waste::{Waste, WasteRow};
 pub use why::{Why, explain, with_local_times};

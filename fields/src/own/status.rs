@@ -116,7 +116,7 @@ impl Status {
         findings.extend(remarks.iter().filter(|remark| remark.alert.is_some()).cloned());
         Self {
             cluster: cluster.to_owned(),
-            cluster_id: list.map(|list| hex(&list.cluster_id)),
+            cluster_id: list.map(|list| hex::encode(&list.cluster_id)),
             generation: list.map(|list| list.generation),
             term: list.map(|list| list.term),
             commit_index: list.map(|list| list.commit_index),
@@ -127,11 +127,6 @@ impl Status {
             remarks,
         }
     }
-}
-
-/// An id or a hash as it is shown.
-pub fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Says what the problems of the controller `name` mean. One that lacks only programs of the site still serves.

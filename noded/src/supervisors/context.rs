@@ -104,7 +104,7 @@ impl Context {
             gpus: GpuWatch::default(),
             namespace_sweep: Default::default(),
             settings: RwLock::new(Arc::new(settings)),
-            mark: spool.id.iter().map(|byte| format!("{byte:02x}")).collect(),
+            mark: hex::encode(&spool.id),
             news: OnceLock::new(),
         }
     }

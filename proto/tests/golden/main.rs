@@ -39,11 +39,6 @@ fn values(pool: &DescriptorPool) -> Vec<(String, String)> {
     all.map(|value| (value.full_name().to_owned(), format!("={}", value.number()))).collect()
 }
 
-fn bytes(hex: &str) -> Vec<u8> {
-    let digit = |digit: &u8| (*digit as char).to_digit(16).expect("hexadecimal");
-    hex.as_bytes().chunks_exact(2).map(|pair| (digit(&pair[0]) * 16 + digit(&pair[1])) as u8).collect()
-}
-
 /// The encoded message without the fields that have been removed and marked `reserved`, at any depth.
 fn without_reserved(message: &MessageDescriptor, mut rest: &[u8]) -> Vec<u8> {
     let mut kept = Vec::new();
@@ -84,9 +79,9 @@ fn bytes_of_every_version_are_read_and_written_as_they_were() {
         // An alternative belongs to the message that its name begins with.
         let of = if known.contains_key(name) { name } else { name.rsplit_once('.').map_or(name, |(of, _)| of) };
         let again = known.get(of).unwrap_or_else(|| panic!("{name} is of no message of today"));
-        let written = again(&bytes(hex)).unwrap_or_else(|why| panic!("{name}: {why}"));
+        let written = again(&hex::decode(hex).unwrap()).unwrap_or_else(|why| panic!("{name}: {why}"));
         let message = pool.get_message_by_name(of).expect("known");
-        assert_eq!(written, without_reserved(&message, &bytes(hex)), "{name}");
+        assert_eq!(written, without_reserved(&message, &hex::decode(hex).unwrap()), "{name}");
     }
 }
 

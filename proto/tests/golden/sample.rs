@@ -8,11 +8,11 @@ include!("../../parts.rs");
 
 /// The samples of a message by name: one with all fields outside of a `oneof`, and one for each alternative.
 pub(super) fn samples(message: &MessageDescriptor) -> Vec<(String, String)> {
-    let whole = (message.full_name().to_owned(), hex(&filled(message, true)));
+    let whole = (message.full_name().to_owned(), hex::encode(filled(message, true).encode_to_vec()));
     let alternatives = message.fields().filter(is_alternative).map(|field| {
         let mut sample = DynamicMessage::new(message.clone());
         sample.set_field(&field, value(&field));
-        (field.full_name().to_owned(), hex(&sample))
+        (field.full_name().to_owned(), hex::encode(sample.encode_to_vec()))
     });
     std::iter::once(whole).chain(alternatives).collect()
 }
@@ -75,8 +75,4 @@ fn single(field: &FieldDescriptor) -> Value {
         }
         Kind::Message(inner) => Value::Message(filled(&inner, false)),
     }
-}
-
-fn hex(message: &DynamicMessage) -> String {
-    message.encode_to_vec().iter().map(|byte| format!("{byte:02x}")).collect()
 }

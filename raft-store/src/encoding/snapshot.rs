@@ -126,7 +126,7 @@ mod tests {
 
     #[test]
     fn a_chunk_keeps_its_bytes() {
-        let hex: String = seal_chunk(&footer()).iter().map(|byte| format!("{byte:02x}")).collect();
+        let hex = hex::encode(seal_chunk(&footer()));
         assert_eq!(hex[8..], *"08032206080512020102");
         assert_eq!(hex[..8], *"e8f59105");
     }

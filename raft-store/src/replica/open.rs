@@ -235,7 +235,7 @@ fn claim(store: &dyn Store, identity: &Identity) -> Result<(), OpenError> {
 }
 
 fn describe_identity(identity: &Identity) -> String {
-    let cluster: String = identity.cluster_id.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
+    let cluster = hex::encode(&identity.cluster_id[..4]);
     format!(
         "replica {} ({}) of cluster {cluster}…, generation {}",
         identity.replica, identity.name, identity.generation

@@ -62,7 +62,7 @@ mod tests {
 
     #[test]
     fn a_slot_keeps_its_bytes() {
-        let hex: String = encode_slot(&mark())[..24].iter().map(|byte| format!("{byte:02x}")).collect();
+        let hex = hex::encode(&encode_slot(&mark())[..24]);
         assert_eq!(hex[..8], *"10000000");
         assert_eq!(hex[16..], *"0807120408021009 1a06080210011801".replace(' ', ""));
         assert_eq!(decode_slot(&encode_slot(&mark())), Some(mark()));

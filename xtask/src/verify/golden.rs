@@ -82,16 +82,9 @@ fn lines(text: &str) -> Fields {
     let mut found = Fields::new();
     for (name, hex) in text.lines().filter_map(|line| line.split_once('\t')) {
         let message = name.split('.').next().unwrap_or(name);
-        found.entry(message.to_owned()).or_default().extend(fields(&bytes(hex)));
+        found.entry(message.to_owned()).or_default().extend(fields(&hex::decode(hex).unwrap_or_default()));
     }
     found
-}
-
-fn bytes(hex: &str) -> Vec<u8> {
-    hex.as_bytes()
-        .chunks_exact(2)
-        .filter_map(|pair| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok())
-        .collect()
 }
 
 /// Numbers of the outermost fields.

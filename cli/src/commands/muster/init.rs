@@ -3,7 +3,6 @@
 use std::time::{Duration, Instant};
 
 use muster_channel::ClientOptions;
-use muster_fields::own::hex;
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_proto::wire::{InitCluster, ListReplicas, Ping, Pong, reply, request};
 
@@ -64,7 +63,7 @@ fn found_and_invite(site: &Site, reach: &Reach, files: ConfigFiles, name: &str) 
         return print(&format!(
             "cluster {} already exists ({})\n{hint}",
             site.config.cluster_name,
-            hex(&pong.cluster_id)
+            hex::encode(&pong.cluster_id)
         ));
     }
     match block_on(found(site, reach, files, name)) {
@@ -92,7 +91,7 @@ async fn found(site: &Site, reach: &Reach, files: ConfigFiles, own_name: &str) -
         ));
         return 1;
     }
-    print(&format!("cluster {name} was created ({}); {controller} serves\n", hex(&id)))
+    print(&format!("cluster {name} was created ({}); {controller} serves\n", hex::encode(&id)))
 }
 
 /// Any controller that belongs to a cluster already.

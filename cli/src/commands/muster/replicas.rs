@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use muster_channel::{ClientOptions, look_up};
-use muster_fields::own::{QUIET_MS, Replica, Status, hex, running_jobs_without_leader};
+use muster_fields::own::{QUIET_MS, Replica, Status, running_jobs_without_leader};
 use muster_proto::wire::{ListReplicas, Need, ReplicaInfo, ReplicaList, reply, request};
 use serde_json::json;
 
@@ -78,7 +78,7 @@ async fn ask(site: &Site, reach: &Reach) -> Option<ReplicaList> {
 fn as_text(site: &Site, list: Option<&ReplicaList>, status: &Status) -> String {
     let mut out = format!("Cluster {}", site.config.cluster_name);
     if let Some(list) = list {
-        let id = hex(&list.cluster_id);
+        let id = hex::encode(&list.cluster_id);
         out.push_str(&format!(
             " ({id}) generation {} term {} commit index {} feature level {}",
             list.generation, list.term, list.commit_index, list.feature_level

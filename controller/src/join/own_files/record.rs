@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use muster_channel::outside::Lane;
-use muster_fields::own::hex;
 use sha2::{Digest, Sha256};
 
 static RECORDS: Lane = Lane::new("StateSaveLocation", 2).hangs_after(SYNC_MAX);
@@ -53,7 +52,7 @@ impl Record {
 }
 
 pub(super) fn digest_of(text: &str) -> String {
-    hex(&Sha256::digest(text))
+    hex::encode(Sha256::digest(text))
 }
 
 /// When the file, or the link that leads to it, last changed on this host. Unlike the time of modification, `cp -a` and

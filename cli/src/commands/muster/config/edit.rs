@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use muster_dialect::conf::{self, Stored, directory_of, file_name};
-use muster_fields::own::hex;
 
 use super::{REPORTER, refused};
 use crate::connect::{Reach, Refusal, os_error, to_stderr};
@@ -20,7 +19,8 @@ pub(super) async fn run(reach: &Reach, name: Option<&str>, why: Option<String>) 
     let base = in_force(reach).await?;
     let mut files = texts(&base);
     let index = find(&mut files, name)?;
-    let directory = std::env::temp_dir().join(format!("muster-config-{}", hex(&reach.platform.random.id()[..6])));
+    let directory =
+        std::env::temp_dir().join(format!("muster-config-{}", hex::encode(&reach.platform.random.id()[..6])));
     let draft = write_draft(&directory, &files[index]).map_err(|why| failed(&directory, &why))?;
     let applied = match edit(&draft, files, index) {
         Ok(Some(files)) => {

@@ -1,7 +1,7 @@
 //! `muster config history`, `versions`, `show`, and `diff` of two versions.
 
 use muster_dialect::conf::Statements;
-use muster_fields::own::{ConfigVersion, hex};
+use muster_fields::own::ConfigVersion;
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::{ConfigVersionInfo, ConfigVersionList, ConfigVersions, reply, request};
 use serde_json::json;
@@ -60,7 +60,7 @@ pub(super) async fn list_hashes(reach: &Reach, json: bool) -> Result<u8, Refusal
 fn as_hash_table(versions: &[ConfigVersionInfo]) -> String {
     let mut rows = vec![["VERSION", "APPLIED", "BY_UID", "HASH"].map(str::to_owned).to_vec()];
     for it in versions {
-        let short_hash = hex(&it.hash).chars().take(12).collect();
+        let short_hash = hex::encode(&it.hash).chars().take(12).collect();
         rows.push(vec![it.version.to_string(), local(it.applied_ms), it.by_uid.to_string(), short_hash]);
     }
     aligned(&rows)

@@ -3,8 +3,6 @@
 use std::net::IpAddr;
 use std::path::Path;
 
-use muster_fields::own::hex;
-
 use super::messages::{Files, Report};
 use super::outer_job::{OuterJob, Share};
 use crate::connect::{host_name, own_name};
@@ -75,7 +73,7 @@ impl<'a> Layout<'a> {
     pub(super) fn files(&self, folder: &Path, ports: [u16; 2]) -> Files {
         let mut files = Files::from([
             ("slurm.conf".to_owned(), self.settings(folder, ports) + &self.resources()),
-            ("slurm.key".to_owned(), hex(&rand::random::<[u8; 32]>())),
+            ("slurm.key".to_owned(), hex::encode(rand::random::<[u8; 32]>())),
             ("job_submit.lua".to_owned(), JOB_SUBMIT_LUA.to_owned()),
         ]);
         if self.nodes.len() > 1 {

@@ -4,7 +4,6 @@ use std::time::{Duration, Instant};
 
 use muster_channel::tls::Certificate;
 use muster_dialect::hostlist::fold_sorted;
-use muster_fields::own::hex;
 use muster_proto::durable::AuthorityStage::{self, Prepared, Single, Switched};
 use muster_proto::durable::{RevokedKey, Trust};
 use muster_proto::wire::{AdvanceAuthority, ShowTrust, TrustStatus, reply, request};
@@ -81,7 +80,7 @@ fn status() -> Result<TrustStatus, String> {
 
 /// The fingerprints of the trusted CAs, as join tokens have them. The first one signs.
 fn fingerprints(trust: &Trust) -> Vec<String> {
-    trust.authorities.iter().filter_map(|der| Certificate::of(der)).map(|it| hex(&it.key)).collect()
+    trust.authorities.iter().filter_map(|der| Certificate::of(der)).map(|it| hex::encode(it.key)).collect()
 }
 
 fn as_text(status: &TrustStatus) -> String {
@@ -104,7 +103,7 @@ fn as_text(status: &TrustStatus) -> String {
 
 fn as_json(status: &TrustStatus) -> String {
     let trust = status.trust.clone().unwrap_or_default();
-    let row = |it: &RevokedKey| json!({"name": it.name, "role": role(it.role()), "key": hex(&it.key), "rejoined": it.has_rejoined});
+    let row = |it: &RevokedKey| json!({"name": it.name, "role": role(it.role()), "key": hex::encode(&it.key), "rejoined": it.has_rejoined});
     let all = json!({
         "stage": trust.stage().word(),
         "authorities": fingerprints(&trust),

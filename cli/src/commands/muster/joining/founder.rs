@@ -6,7 +6,6 @@ use muster_channel::Home;
 use muster_channel::joining::{Enrollment, HostKeys};
 use muster_channel::tls::{AUTHORITY_DAYS, Authority, Identity, MEMBER_DAYS, Role};
 use muster_dialect::conf::public_files;
-use muster_fields::own::hex;
 use muster_proto::durable::{ConfigFiles, JoinRole};
 use muster_proto::wire::Enrolled;
 
@@ -95,7 +94,7 @@ fn add_authority(enrolled: &mut Enrolled, site: &Site, keys: &HostKeys) -> Resul
     enrolled.controller_certificate = signed.map_err(|why| why.to_string())?;
     (enrolled.authority, enrolled.authority_key) = (authority.file().text(), authority.key_pem());
     let random = site.reach(REPORTER).map_err(|why| why.to_string())?.platform.random.clone();
-    (enrolled.token_key, enrolled.has_token_key) = (hex(&[random.id(), random.id()].concat()), true);
+    (enrolled.token_key, enrolled.has_token_key) = (hex::encode([random.id(), random.id()].concat()), true);
     Ok(())
 }
 
