@@ -44,6 +44,7 @@ pub mod printable;
 pub mod qos;
 pub mod raw;
 pub mod script;
+pub mod shell;
 pub mod signal;
 pub mod sluid;
 pub mod state;

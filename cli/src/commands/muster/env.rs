@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use muster_channel::Home;
+use muster_dialect::shell::quoted;
 
 use super::command_line::{Arguments, Subcommand, flag};
 use super::links::{is_same_file, own_program};
@@ -47,8 +48,4 @@ fn links_folder() -> Result<PathBuf, String> {
     folders
         .find(|folder| is_same_file(&folder.join("sbatch"), &program))
         .ok_or_else(|| format!("there is no sbatch beside {}: run \"muster links\"", program.display()))
-}
-
-fn quoted(text: &str) -> String {
-    format!("'{}'", text.replace('\'', r"'\''"))
 }

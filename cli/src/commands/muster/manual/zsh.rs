@@ -20,7 +20,7 @@ pub(super) fn script(command: &Command) -> String {
         script += "esac\n";
     }
     specs.push("*:file:_files".to_owned());
-    let quoted: String = specs.iter().map(|spec| format!(" \\\n  '{}'", spec.replace('\'', r"'\''"))).collect();
+    let quoted: String = specs.iter().map(|spec| format!(" \\\n  {}", muster_dialect::shell::quoted(spec))).collect();
     format!("{script}_arguments -s -S{quoted}\n")
 }
 

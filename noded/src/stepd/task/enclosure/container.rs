@@ -187,7 +187,7 @@ fn expand(pattern: &str, letters: &Letters, print: fn(&str) -> String) -> String
 /// As one word of the shell.
 fn quoted(word: &str) -> String {
     let is_plain = !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "/._-".contains(c));
-    if is_plain { word.to_owned() } else { format!("'{}'", word.replace('\'', r"'\''")) }
+    if is_plain { word.to_owned() } else { muster_dialect::shell::quoted(word) }
 }
 
 #[cfg(test)]
