@@ -49,6 +49,7 @@ extern "C" fn PMI_Finalize() -> c_int {
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI_Abort(exit_code: c_int, why: Text) -> c_int {
+    // SAFETY: the caller has passed texts that end with NUL, or null.
     client::abort(exit_code, unsafe { read(why) }.unwrap_or("PMI_Abort"))
 }
 
@@ -64,26 +65,31 @@ extern "C" fn PMI_Get_clique_size(to: Number<'_>) -> c_int {
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI_Get_clique_ranks(to: *mut c_int, room: c_int) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     with(|client| unsafe { write_all(to, room, &client.local_ranks()?) })
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI_KVS_Get_my_name(to: *mut u8, room: c_int) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     with(|client| unsafe { write(to, room, &client.name) })
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI_Get_id(to: *mut u8, room: c_int) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { PMI_KVS_Get_my_name(to, room) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI_Get_kvs_domain_id(to: *mut u8, room: c_int) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { PMI_KVS_Get_my_name(to, room) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI_KVS_Put(_space: Text, key: Text, value: Text) -> c_int {
+    // SAFETY: the caller has passed texts that end with NUL, or null.
     with(|client| unsafe { client.put(Space::Job, read(key)?, read(value)?) })
 }
 
@@ -95,5 +101,6 @@ extern "C" fn PMI_KVS_Commit(_space: Text) -> c_int {
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI_KVS_Get(_space: Text, key: Text, to: *mut u8, room: c_int) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     with(|client| unsafe { write(to, room, &client.get(Space::Job, read(key)?, false)?.ok_or(FAIL)?) })
 }

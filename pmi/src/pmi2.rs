@@ -31,11 +31,13 @@ extern "C" fn PMI2_Finalize() -> c_int {
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI2_Abort(_is_for_all: c_int, why: Text) -> c_int {
+    // SAFETY: the caller has passed texts that end with NUL, or null.
     client::abort(1, unsafe { read(why) }.unwrap_or("PMI2_Abort"))
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI2_Job_GetId(to: *mut u8, room: c_int) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     with(|client| unsafe { write(to, room, &client.name) })
 }
 
@@ -51,6 +53,7 @@ extern "C" fn PMI2_Info_GetSize(to: Number<'_>) -> c_int {
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI2_KVS_Put(key: Text, value: Text) -> c_int {
+    // SAFETY: the caller has passed texts that end with NUL, or null.
     with(|client| unsafe { client.put(Space::Job, read(key)?, read(value)?) })
 }
 
@@ -69,6 +72,7 @@ unsafe extern "C" fn PMI2_KVS_Get(
     room: c_int,
     length: Number<'_>,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     with(|client| unsafe {
         let value = client.get(Space::Job, read(key)?, false)?.ok_or(FAIL)?;
         let fitting = &value[..value.floor_char_boundary(usize::try_from(room.saturating_sub(1)).unwrap_or(0))];
@@ -79,6 +83,7 @@ unsafe extern "C" fn PMI2_KVS_Get(
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI2_Info_PutNodeAttr(key: Text, value: Text) -> c_int {
+    // SAFETY: the caller has passed texts that end with NUL, or null.
     with(|client| unsafe { client.put(Space::Node, read(key)?, read(value)?) })
 }
 
@@ -90,11 +95,13 @@ unsafe extern "C" fn PMI2_Info_GetNodeAttr(
     found: Number<'_>,
     waits: c_int,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { attribute(Space::Node, key, waits != 0, found, |value| write(to, room, value)) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn PMI2_Info_GetJobAttr(key: Text, to: *mut u8, room: c_int, found: Number<'_>) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { attribute(Space::Job, key, false, found, |value| write(to, room, value)) }
 }
 
@@ -106,6 +113,7 @@ unsafe extern "C" fn PMI2_Info_GetNodeAttrIntArray(
     count: Number<'_>,
     found: Number<'_>,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { attribute(Space::Node, key, false, found, |list| write_numbers(to, room, count, list)) }
 }
 
@@ -117,6 +125,7 @@ unsafe extern "C" fn PMI2_Info_GetJobAttrIntArray(
     count: Number<'_>,
     found: Number<'_>,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { attribute(Space::Job, key, false, found, |list| write_numbers(to, room, count, list)) }
 }
 
@@ -130,6 +139,7 @@ unsafe extern "C" fn PMIX_Ring(
     right: *mut u8,
     room: c_int,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     with(|client| unsafe {
         client.rings += 1;
         let (ring, tasks) = (client.rings, client.size);
@@ -151,6 +161,7 @@ unsafe fn attribute(
     give: impl FnOnce(&str) -> Outcome,
 ) -> c_int {
     with(|client| {
+        // SAFETY: the caller has passed texts that end with NUL, or null.
         let value = client.get(space, unsafe { read(key) }?, waits)?;
         set(found, value.is_some().into())?;
         value.map_or(Ok(()), |value| give(&value))
@@ -159,6 +170,7 @@ unsafe fn attribute(
 
 unsafe fn write_numbers(to: *mut c_int, room: c_int, count: Number<'_>, list: &str) -> Outcome {
     let all = numbers(list)?;
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { write_all(to, room, &all) }?;
     set(count, all.len() as c_int)
 }

@@ -26,11 +26,13 @@ pub(crate) unsafe fn read<'a>(text: Text) -> Outcome<&'a str> {
     if text.is_null() {
         return Err(INVALID_ARG);
     }
+    // SAFETY: it is not null, and the caller has passed a text that ends with NUL.
     unsafe { CStr::from_ptr(text) }.to_str().map_err(|_| INVALID_ARG)
 }
 
 /// Fails if the text and its NUL byte do not fit.
 pub(crate) unsafe fn write(to: *mut u8, room: c_int, text: &str) -> Outcome {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { write_all(to, room, &[text.as_bytes(), &[0]].concat()) }
 }
 
@@ -41,6 +43,7 @@ pub(crate) unsafe fn write_all<T: Copy>(to: *mut T, room: c_int, items: &[T]) ->
     if usize::try_from(room).unwrap_or(0) < items.len() {
         return Err(INVALID_LENGTH);
     }
+    // SAFETY: the caller has passed `room` writable items at `to`, and no more are written.
     unsafe { to.copy_from(items.as_ptr(), items.len()) };
     Ok(())
 }

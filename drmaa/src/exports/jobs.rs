@@ -21,11 +21,13 @@ unsafe extern "C" fn drmaa_run_job(
     why: Buffer,
     room: usize,
 ) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     let run = || unsafe {
         // Without room for its id, no job is submitted.
         write(id, size, "")?;
         write(id, size, &session::submit(template.ok_or_else(null)?)?)
     };
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, run) }
 }
 
@@ -43,16 +45,19 @@ unsafe extern "C" fn drmaa_run_bulk_jobs(
         let (ids, template) = ids.zip(template).ok_or_else(null)?;
         give(Some(ids), &session::submit_bulk(template, first, last, step)?)
     };
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, run) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_control(id: Text, action: c_int, why: Buffer, room: usize) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { answer(why, room, || session::control(&read(id)?, action)) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_job_ps(id: Text, state: Option<&mut c_int>, why: Buffer, room: usize) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe {
         answer(why, room, || session::check_open().and_then(|()| set(state, job::find(&read(id)?)?.state as c_int)))
     }
@@ -66,6 +71,7 @@ unsafe extern "C" fn drmaa_synchronize(
     why: Buffer,
     room: usize,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { answer(why, room, || session::synchronize(&read_all(ids)?, limit(seconds), reaps != 0)) }
 }
 
@@ -81,11 +87,13 @@ unsafe extern "C" fn drmaa_wait(
     why: Buffer,
     room: usize,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     let wait = || unsafe {
         let (id, job) = session::wait(&read(id)?, limit(seconds))?;
         let _ = (write(ended, size, &id), set(status, job.status), give(usage, &job.usage));
         Ok(())
     };
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, wait) }
 }
 
@@ -95,6 +103,7 @@ macro_rules! of_status {
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $name(to: Option<&mut c_int>, status: c_int, why: Buffer, room: usize) -> c_int {
             let fact: fn(c_int) -> c_int = $fact;
+            // SAFETY: each buffer is null, or has the size that the caller names.
             unsafe { answer(why, room, || set(to, fact(status))) }
         }
     )*};
@@ -111,6 +120,7 @@ of_status! {
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_wtermsig(to: Buffer, size: usize, status: c_int, why: Buffer, room: usize) -> c_int {
     let name = usize::try_from(signal(status) - 1).ok().and_then(|at| SIGNALS.split(' ').nth(at));
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, || write(to, size, &name.map(|name| format!("SIG{name}")).unwrap_or_default())) }
 }
 

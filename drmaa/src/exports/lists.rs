@@ -23,11 +23,13 @@ macro_rules! list_functions {
     ($next:ident, $count:ident, $release:ident) => {
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $next(list: Option<&mut List>, to: Buffer, room: usize) -> c_int {
+            // SAFETY: each buffer is null, or has the size that the caller names.
             unsafe { answer(std::ptr::null_mut(), 0, || write(to, room, next(list.ok_or_else(null)?)?)) }
         }
 
         #[unsafe(no_mangle)]
         unsafe extern "C" fn $count(list: Option<&List>, to: Option<&mut usize>) -> c_int {
+            // SAFETY: no diagnosis is written to a null buffer.
             unsafe { answer(std::ptr::null_mut(), 0, || set(to, list.ok_or_else(null)?.items.len())) }
         }
 

@@ -11,11 +11,13 @@ use crate::template::{SCALARS, Template, VECTORS};
 /// The contact string is not looked at: the commands know their cluster.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_init(_contact: Text, why: Buffer, room: usize) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, session::open) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_exit(why: Buffer, room: usize) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, session::close) }
 }
 
@@ -31,22 +33,26 @@ unsafe extern "C" fn drmaa_version(
     why: Buffer,
     room: usize,
 ) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, || set(major, 1).and(set(minor, 0))) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_get_contact(to: Buffer, size: usize, why: Buffer, room: usize) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, || write(to, size, "")) }
 }
 
 /// Programs choose the form of their native specification by this name.
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_get_DRM_system(to: Buffer, size: usize, why: Buffer, room: usize) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, || write(to, size, "SLURM")) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_get_DRMAA_implementation(to: Buffer, size: usize, why: Buffer, room: usize) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, || write(to, size, concat!("Muster DRMAA ", env!("CARGO_PKG_VERSION")))) }
 }
 
@@ -57,11 +63,13 @@ unsafe extern "C" fn drmaa_allocate_job_template(to: Option<&mut *mut Template>,
         *to.ok_or_else(null)? = Box::into_raw(Box::default());
         Ok(())
     };
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, allocate) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_delete_job_template(template: Option<Box<Template>>, why: Buffer, room: usize) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, || template.map(drop).ok_or_else(null)) }
 }
 
@@ -73,6 +81,7 @@ unsafe extern "C" fn drmaa_set_attribute(
     why: Buffer,
     room: usize,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { answer(why, room, || of.ok_or_else(null)?.set(&SCALARS, &read(name)?, vec![read(value)?])) }
 }
 
@@ -85,6 +94,7 @@ unsafe extern "C" fn drmaa_get_attribute(
     why: Buffer,
     room: usize,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { answer(why, room, || write(to, size, &of.ok_or_else(null)?.get(&SCALARS, &read(name)?)?.concat())) }
 }
 
@@ -96,6 +106,7 @@ unsafe extern "C" fn drmaa_set_vector_attribute(
     why: Buffer,
     room: usize,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { answer(why, room, || of.ok_or_else(null)?.set(&VECTORS, &read(name)?, read_all(values)?)) }
 }
 
@@ -107,15 +118,18 @@ unsafe extern "C" fn drmaa_get_vector_attribute(
     why: Buffer,
     room: usize,
 ) -> c_int {
+    // SAFETY: each text ends with NUL, and each buffer has the size that the caller names.
     unsafe { answer(why, room, || give(to, of.ok_or_else(null)?.get(&VECTORS, &read(name)?)?)) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_get_attribute_names(to: NewList<'_>, why: Buffer, room: usize) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, || give(to, &SCALARS)) }
 }
 
 #[unsafe(no_mangle)]
 unsafe extern "C" fn drmaa_get_vector_attribute_names(to: NewList<'_>, why: Buffer, room: usize) -> c_int {
+    // SAFETY: each buffer is null, or has the size that the caller names.
     unsafe { answer(why, room, || give(to, &VECTORS)) }
 }
