@@ -19,7 +19,7 @@ impl Sample {
         let path = std::any::type_name::<M>();
         let name = path.rsplit("::").next().unwrap_or(path).to_owned();
         let again = |bytes: &[u8]| Ok(M::decode(bytes)?.encode_to_vec());
-        Self { name, hex: hex::encode(&message.encode_to_vec()), again }
+        Self { name, hex: hex::encode(message.encode_to_vec()), again }
     }
 
     /// One of several samples of the same message.

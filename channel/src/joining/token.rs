@@ -59,8 +59,8 @@ impl JoinToken {
 
     /// The text, with the secret.
     pub fn reveal(&self) -> String {
-        let authority = self.authority.map_or_else(|| NO_AUTHORITY.to_owned(), |key| hex::encode(&key));
-        format!("{PREFIX}{}.{authority}@{}", hex::encode(&self.secret), self.controllers.join(","))
+        let authority = self.authority.map_or_else(|| NO_AUTHORITY.to_owned(), |key| hex::encode(key));
+        format!("{PREFIX}{}.{authority}@{}", hex::encode(self.secret), self.controllers.join(","))
     }
 }
 

@@ -1,5 +1,5 @@
 //! The tables of docs/reference/compatibility.md that follow from the code: options that are refused or change
-//! nothing, and fields without a value. `MUSTER_RENEW=1 cargo test -p muster-cli compatibility` writes them.
+//! nothing, and fields without a value. `deploy/renew` writes them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
@@ -24,11 +24,8 @@ fn the_page_lists_the_options_and_fields_of_the_code() {
     let known = std::fs::read_to_string(PAGE).expect("a file of this repository");
     let page = [("refused options", refused()), ("options without effect", met()), ("fields without a value", empty())]
         .iter()
-        .fold(known.clone(), |page, (name, table)| with_table(&page, name, table));
-    if std::env::var_os("MUSTER_RENEW").is_some() {
-        return std::fs::write(PAGE, page).expect("the repository can be written");
-    }
-    assert!(page == known, "docs/reference/compatibility.md is not as the code says: MUSTER_RENEW=1 renews its tables");
+        .fold(known, |page, (name, table)| with_table(&page, name, table));
+    muster_golden::expect_file(PAGE, &page);
 }
 
 /// `table` between the marks of its name.

@@ -3,7 +3,7 @@
 //! Complete outputs of the listing commands are in `tests/golden/<command>/*.txt`: each file has a command line, its
 //! output on both streams, and its exit code. `tests/golden/options` has the effect of each option.
 //!
-//! For a new case, create a file with only the first line. `MUSTER_RENEW=1 cargo test -p muster-cli --test commands`
+//! For a new case, create a file with only the first line. `deploy/renew`
 //! writes the rest, and renews all other files: read the differences before you commit them.
 
 mod controller;
@@ -72,9 +72,9 @@ fn check(command: &str) {
     for path in cases(command) {
         let golden = std::fs::read_to_string(&path).expect("a file of this repository");
         let line = golden.lines().next().and_then(|line| line.strip_prefix("$ ")).expect("a command line comes first");
-        wrong.extend(compare(&path, &golden, run(directory.path(), line)));
+        wrong.extend(muster_golden::difference(&path, &run(directory.path(), line)));
     }
-    assert!(wrong.is_empty(), "{}\nMUSTER_RENEW=1 renews the files", wrong.join("\n"));
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 /// A directory with the configuration of a controller that runs, and what that is asked.
@@ -85,15 +85,6 @@ fn cluster() -> (tempfile::TempDir, Requests) {
     std::fs::write(directory.path().join("slurm.conf"), configuration).expect("the directory is ours");
     std::fs::write(directory.path().join("accounts.cfg"), world::ACCOUNTS).expect("the directory is ours");
     (directory, requests)
-}
-
-/// Renews the file if requested. Otherwise returns the differences.
-fn compare(path: &Path, golden: &str, found: String) -> Option<String> {
-    if std::env::var_os("MUSTER_RENEW").is_some() {
-        std::fs::write(path, found).expect("the repository can be written");
-        return None;
-    }
-    (found != golden).then(|| format!("{}\n--- golden\n{golden}--- found\n{found}", path.display()))
 }
 
 fn cases(command: &str) -> Vec<PathBuf> {

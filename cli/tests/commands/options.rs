@@ -12,7 +12,7 @@ use muster_dialect::options::{Opt, Support, Table, Takes, tables};
 use muster_fields::request::{SALLOC, SBATCH, SRUN};
 
 use crate::controller::Requests;
-use crate::{cluster, compare, start, words};
+use crate::{cluster, start, words};
 
 /// Each command with a command line for the test. The option replaces the star.
 static COMMANDS: LazyLock<[(Table, &str); 14]> = LazyLock::new(|| {
@@ -214,9 +214,9 @@ fn each_option_has_an_effect_or_is_refused() {
             text += &format!("{:<32} {shown}\n", written(opt));
         }
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("tests/golden/options/{}.txt", table.command));
-        wrong.extend(compare(&path, &std::fs::read_to_string(&path).unwrap_or_default(), text));
+        wrong.extend(muster_golden::difference(&path, &text));
     }
-    assert!(wrong.is_empty(), "{}\nMUSTER_RENEW=1 renews the files", wrong.join("\n"));
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
 /// The contradiction between the table and the effect of the option.

@@ -59,7 +59,7 @@ fn describe(plan: &Plan, found: &Recovered) -> String {
         plan.state_dir.display(),
         found.identity.replica,
         found.identity.name,
-        hex::encode(&found.identity.cluster_id),
+        hex::encode(found.identity.cluster_id),
         found.identity.generation,
         members.join(", "),
         found.last_term,

@@ -226,9 +226,6 @@ mod tests {
         for feature in Feature::ALL {
             expected += &format!("| {} | {} |\n", feature.level(), feature.sentence());
         }
-        if std::env::var_os("MUSTER_RENEW").is_some() {
-            return std::fs::write(PAGE, expected).unwrap();
-        }
-        assert_eq!(page, expected, "run this test with MUSTER_RENEW=1");
+        muster_golden::expect_file(PAGE, &expected);
     }
 }

@@ -67,8 +67,17 @@ fn every_message_and_value_of_today_has_its_golden_line() {
     lines.extend(values(&pool));
     let golden = golden();
     let missing = lines.iter().filter(|(name, hex)| !golden.contains(&(name, hex)));
-    let missing: Vec<String> = missing.map(|(name, hex)| format!("{name}\t{hex}")).collect();
-    assert!(missing.is_empty(), "to be added, none replaced (docs/internals/checklists.md):\n{}", missing.join("\n"));
+    // Lines are added, and never replaced.
+    let (mut durable, mut wire) = (DURABLE.to_owned(), WIRE.to_owned());
+    for (name, hex) in missing {
+        let file = if name.starts_with("muster.durable.") { &mut durable } else { &mut wire };
+        *file += &format!(
+            "{name}	{hex}
+"
+        );
+    }
+    muster_golden::expect_file(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/durable.tsv"), &durable);
+    muster_golden::expect_file(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/golden/wire.tsv"), &wire);
 }
 
 #[test]

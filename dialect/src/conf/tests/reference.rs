@@ -1,4 +1,4 @@
-//! The tables of keys in docs/reference/configuration.md. `MUSTER_RENEW=1 cargo test -p muster-dialect reference` writes them.
+//! The tables of keys in docs/reference/configuration.md. `deploy/renew` writes them.
 
 use crate::conf::keys::without_effect::Consequence;
 use crate::conf::{FENCE_KEYS, FenceKey, Key, Severity, Support};
@@ -13,10 +13,7 @@ fn the_page_has_each_key_and_its_effect() {
     let known = std::fs::read_to_string(PAGE).unwrap();
     let (start, _) = known.split_once(MARK).expect("the page has the mark");
     let page = [start, MARK, &fence_conf(), &slurm_conf(), &other_files()].concat();
-    if std::env::var_os("MUSTER_RENEW").is_some() {
-        return std::fs::write(PAGE, page).unwrap();
-    }
-    assert!(page == known, "MUSTER_RENEW=1 renews docs/reference/configuration.md");
+    muster_golden::expect_file(PAGE, &page);
 }
 
 fn fence_conf() -> String {

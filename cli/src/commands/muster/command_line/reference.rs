@@ -1,5 +1,5 @@
 //! docs/reference/muster.md is the help of all subcommands, and the keys and types of their JSON.
-//! `MUSTER_RENEW=1 cargo test -p muster-cli reference` writes it.
+//! `deploy/renew` writes it.
 
 use std::collections::BTreeMap;
 
@@ -40,10 +40,7 @@ fn the_page_has_the_help_of_each_subcommand() {
         format!("\n## {group}\n\n```text\n{}```\n{}", help::of_group(group).unwrap(), json_tables(group, &surface))
     };
     let page = INTRODUCTION.to_owned() + &groups.into_iter().map(section).collect::<String>();
-    if std::env::var_os("MUSTER_RENEW").is_some() {
-        return std::fs::write(PAGE, page).unwrap();
-    }
-    assert!(std::fs::read_to_string(PAGE).unwrap() == page, "MUSTER_RENEW=1 renews docs/reference/muster.md");
+    muster_golden::expect_file(PAGE, &page);
 }
 
 /// Subcommands with the same keys share a table.
