@@ -6,39 +6,38 @@ PACKAGES_BUILD=(gcc libc6-dev librocksdb-dev libclang1-14 libclang-common-14-dev
 PACKAGES_RUN=(munge libmunge2 libhwloc15)
 # deploy/web.
 PACKAGES_WEB=(nodejs npm)
-# Some tests cut networks and fill disks.
-PACKAGES_TEST=(iproute2 nftables procps strace)
-# The scenario of renewal makes certificates that end soon.
-PACKAGES_TEST+=(openssl)
+# deploy/test reads the list of test programs from JSON.
+PACKAGES_TEST=(jq)
+# Its scenarios make networks, cut them, look at processes, read pages, and sign tokens.
+PACKAGES_SAMPLE=(iproute2 nftables procps curl openssl)
+
+# The other parts of deploy/test.
+PACKAGES_MORE=(strace)
 # The scenario of a node's wrong clock.
-PACKAGES_TEST+=(libfaketime)
+PACKAGES_MORE+=(libfaketime)
 # `deploy/demo --fence`: BMCs, and the agents that talk to them. The scenarios of fencing also have a PDU and Redfish.
 PACKAGES_FENCE=(iproute2 openipmi ipmitool fence-agents)
-PACKAGES_TEST+=("${PACKAGES_FENCE[@]}" snmp snmpd openssl python3-requests)
+PACKAGES_MORE+=("${PACKAGES_FENCE[@]}" snmp snmpd python3-requests)
 # The scenario of a spool that hangs.
-PACKAGES_TEST+=(bindfs)
+PACKAGES_MORE+=(bindfs)
 # The scenario of X11.
-PACKAGES_TEST+=(xauth)
+PACKAGES_MORE+=(xauth)
 # The scenario of containers.
-PACKAGES_TEST+=(runc busybox-static)
-# Scenarios read the pages of metrics. They also need promtool: see need_promtool.
-PACKAGES_TEST+=(curl)
+PACKAGES_MORE+=(runc busybox-static)
 # deploy/lint.
-PACKAGES_TEST+=(git shellcheck python3 pyflakes3 mypy)
-# The scenario of the public surface reads JSON.
-PACKAGES_TEST+=(jq)
+PACKAGES_MORE+=(git shellcheck python3 pyflakes3 mypy)
 # A C module for the scripts of a site.
-PACKAGES_TEST+=(lua-filesystem)
+PACKAGES_MORE+=(lua-filesystem)
 # The scenarios of logins.
-PACKAGES_TEST+=(pamtester libpam-modules)
+PACKAGES_MORE+=(pamtester libpam-modules)
 # deploy/first-hour boots hosts from the packages.
-PACKAGES_TEST+=(systemd dbus logrotate binutils patchelf)
+PACKAGES_MORE+=(systemd dbus logrotate binutils patchelf)
 # The scenarios of the web page.
-PACKAGES_TEST+=(chromium)
+PACKAGES_MORE+=(chromium)
 # Scenarios build and run MPI programs.
-PACKAGES_TEST+=(mpich libmpich-dev openmpi-bin libopenmpi-dev libpmix2 libpmi2-0-dev)
+PACKAGES_MORE+=(mpich libmpich-dev openmpi-bin libopenmpi-dev libpmix2 libpmi2-0-dev)
 # A debugger of srun.
-PACKAGES_TEST+=(gdb)
+PACKAGES_MORE+=(gdb)
 
 # need_packages NAME...: installs missing packages. Without root, prints the command and exits.
 need_packages() {
@@ -59,6 +58,11 @@ need_packages() {
     DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >/dev/null
   fi
 }
+
+# want_packages NAME...: installs missing packages if this is root. Tests that lack one say so.
+want_packages() { [ "$(id -u)" -ne 0 ] || need_packages "$@"; }
+
+want_all_packages() { want_packages "${PACKAGES_SAMPLE[@]}" "${PACKAGES_MORE[@]}" && need_promtool; }
 
 # Debian 12 has promtool only in the package prometheus, which would start a server. So only that file is unpacked.
 # Without it, one scenario is not tried.
