@@ -8,7 +8,7 @@ use tokio::io::AsyncWriteExt;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
-use crate::network::{BoxFuture, BoxStream, connect_within};
+use crate::network::{BoxFuture, BoxStream, ReadCount, connect_within};
 use crate::platform::Platform;
 use crate::server::{RELAY_MARK, RELAY_WINDOW_BYTES, WINDOW_BYTES_MAX};
 
@@ -20,7 +20,7 @@ pub(super) const DAEMON_KEEP_ALIVE: Duration = Duration::from_secs(5);
 /// Every attempt ends within `connect_timeout`, after the first look-up of its host. HTTP/2 pings detect a silent peer within
 /// about 10 s. Calls still need time-outs of their own.
 pub fn dial(platform: &Platform, address: &str, connect_timeout: Duration) -> Channel {
-    dial_with_keep_alive(platform, address, connect_timeout, DAEMON_KEEP_ALIVE, None)
+    lazy_channel(&endpoint(DAEMON_KEEP_ALIVE), connector(platform, address, connect_timeout))
 }
 
 /// As [`dial`], for the connection to the leader's Raft port in which a follower has all its relays.
@@ -47,11 +47,16 @@ pub(super) fn dial_with_keep_alive(
     connect_timeout: Duration,
     keep_alive: Duration,
     mut opened: Option<BoxStream>,
+    received: ReadCount,
 ) -> Channel {
     let connect = connector(platform, address, connect_timeout);
-    lazy_channel(&endpoint(keep_alive), move || match opened.take() {
-        Some(stream) => Box::pin(std::future::ready(Ok(stream))),
-        None => connect(),
+    lazy_channel(&endpoint(keep_alive), move || {
+        let connecting: Connecting = match opened.take() {
+            Some(stream) => Box::pin(std::future::ready(Ok(stream))),
+            None => connect(),
+        };
+        let received = received.clone();
+        Box::pin(async move { Ok(received.of(connecting.await?)) })
     })
 }
 

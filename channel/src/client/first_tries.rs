@@ -4,7 +4,7 @@
 //! May wait: only commands call it.
 
 use std::net::TcpStream;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures::FutureExt;
 use muster_proto::wire::{Signed, reply};
@@ -12,7 +12,8 @@ use muster_proto::wire::{Signed, reply};
 use super::blocking_call::{CallResult, call};
 use super::outcome::{CallError, Outcome};
 use super::race::Race;
-use super::retries::{Client, Question};
+use super::retries::{Client, PATIENCE_FACTOR, Question};
+use super::route::STALL;
 
 /// After this time without an answer the request is repeated. The usual stack needs as long to notice that its peer is gone.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
@@ -40,6 +41,7 @@ impl Client {
                 unreached.push(preferred.clone());
             }
             let Some((address, stream)) = connected else { continue };
+            let began = Instant::now();
             match self.try_blocking(address, stream, question)?.or_redirect(|| false)? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => return Err(CallError::Refused(failure)),
                 Outcome::Answer(body, _) => return Ok(Some(body)),
@@ -48,6 +50,12 @@ impl Client {
                     break;
                 }
                 Outcome::Redirect(leader) if !leader.is_empty() && leader != address => next = Some(leader),
+                // The others may stall too, so they are tried side by side.
+                Outcome::Silent if began.elapsed() >= STALL => {
+                    question.leader = Some(address.to_owned());
+                    question.patience = STALL / PATIENCE_FACTOR;
+                    break;
+                }
                 // The next controller gets the same request, which the cluster carries out only once.
                 Outcome::Silent => unreached.push(address.to_owned()),
                 Outcome::Redirect(_) | Outcome::Renamed(_) | Outcome::Unable(_) | Outcome::NotSent => {}

@@ -169,7 +169,12 @@ mod tests {
             let relayed = async {
                 tokio::time::sleep(Duration::from_millis(100)).await;
                 let channel = crate::dial(&crate::Platform::real(), preferred, CONNECT);
-                Some(Route { address: preferred.to_owned(), channel, relay: Some("1".to_owned()) })
+                Some(Route {
+                    address: preferred.to_owned(),
+                    channel,
+                    relay: Some("1".to_owned()),
+                    received: Default::default(),
+                })
             };
             let began = tokio::time::Instant::now();
             let won = Race { preferred, all: &all, times_named: 1 }.run(&Distances, relayed).await;

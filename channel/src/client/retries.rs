@@ -8,7 +8,7 @@ use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout};
 
 use super::outcome::{CREDENTIAL_EXPIRED, CREDENTIAL_INVALID, CallError, Outcome, unable};
-use super::route::Route;
+use super::route::{Route, STALL};
 use super::session_tokens::SessionTokens;
 use super::transport::{ClientOptions, Encoded, PAUSE_FIRST, Transport};
 use super::unary;
@@ -24,6 +24,8 @@ const UNABLE_MAX: Duration = Duration::from_secs(30);
 const LEADERS_NAMED_MAX: usize = 9;
 /// Pause after a refused credential. An administrator has to act, and the controller logs each refusal.
 const REFUSED_CREDENTIAL_PAUSE_MS: u32 = 5_000;
+/// A large request on a slow link looks like a stall on every route. So each change of its route lengthens the patience by this factor.
+pub(super) const PATIENCE_FACTOR: u32 = 4;
 
 /// Calls the cluster. Cheap to clone.
 #[derive(Clone)]
@@ -49,11 +51,13 @@ pub struct Question {
     unanswered: Option<(Instant, u64)>,
     /// A leader that the first tries have learnt of, and could not reach.
     pub(super) leader: Option<String>,
+    /// How long its route may stall before another one is tried.
+    pub(super) patience: Duration,
 }
 
 impl Question {
     fn new(encoded: Encoded) -> Self {
-        Self { encoded, started: Instant::now(), unanswered: None, leader: None }
+        Self { encoded, started: Instant::now(), unanswered: None, leader: None, patience: STALL }
     }
 
     /// Whether it was sent to a controller that did not answer.
@@ -210,13 +214,14 @@ impl Client {
         for turn in 0usize.. {
             let preferred = next.take().unwrap_or_else(|| transport.nth(turn));
             let began = transport.now();
+            let mut has_moved = false;
             let (address, outcome) = match transport.connect(&preferred, times_named).await {
                 Some(route) => tokio::select! {
                     biased;
                     outcome = self.try_once(&route, &question) => (route.address.clone(), outcome?),
-                    Some(other) = Box::pin(transport.bypass(&route)) => {
-                        next = Some(other.address.clone());
-                        transport.keep(other);
+                    Some(leader) = Box::pin(transport.bypass(&route, question.patience)) => {
+                        next = Some(leader);
+                        has_moved = true;
                         (route.address.clone(), Outcome::Silent)
                     }
                 },
@@ -226,8 +231,11 @@ impl Client {
                 Outcome::Redirect(leader) if *leader == preferred => times_named + 1,
                 Outcome::Redirect(leader) if !leader.is_empty() => 1,
                 Outcome::Busy(_) => 1,
-                _ => 0,
+                _ => u32::from(has_moved),
             };
+            if has_moved {
+                question.patience = question.patience.saturating_mul(PATIENCE_FACTOR);
+            }
             match outcome.or_redirect(|| !question.may_be_done() && self.is_hopeless(started))? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => match &self.on_refused_credential {
                     Some(listener) if matches!(failure.error, CREDENTIAL_INVALID | CREDENTIAL_EXPIRED) => {

@@ -1,7 +1,8 @@
 //! Finds a way to the leader: directly, or through a follower that relays the connection (docs/adr/0089).
 //!
 //! A link can fail in one direction, or only for large packets, and a leader can be merely busy. No time-out tells these apart. So a
-//! route is left only for one that has answered a full-sized probe, while its own probe, which had a head start, has no answer.
+//! route is left only for one that has answered a full-sized probe, while its own probe, which had a head start, has no answer. A probe
+//! also waits behind a large answer on a slow link, so a route on which as many bytes arrive counts as working.
 
 use std::error::Error;
 use std::time::Duration;
@@ -16,7 +17,7 @@ use tonic::transport::Channel;
 use super::dial::{DAEMON_KEEP_ALIVE, channel_over, dial_with_keep_alive};
 use super::transport::CONNECT;
 use crate::names::Names;
-use crate::network::{RELAY_MESSAGE_BYTES_MAX, Tunnel};
+use crate::network::{BoxStream, RELAY_MESSAGE_BYTES_MAX, ReadCount, Tunnel};
 use crate::platform::Platform;
 
 /// A relay is tried beside a connection that has not answered for so long. Its probe is sent after half of that time.
@@ -39,6 +40,7 @@ pub struct Route {
     pub channel: Channel,
     /// `host:port` of the follower that relays it. `None`: it is direct.
     pub relay: Option<String>,
+    pub(super) received: ReadCount,
 }
 
 /// Why there is no other route.
@@ -69,8 +71,14 @@ impl RouteFinder {
 
     /// The direct route to `address`. It connects at its first use.
     pub fn direct(&self, address: &str) -> Route {
-        let channel = dial_with_keep_alive(&self.platform, address, CONNECT, self.keep_alive, None);
-        Route { address: address.to_owned(), channel, relay: None }
+        self.direct_over(address, None)
+    }
+
+    /// `opened`: its first connection, if there is one already.
+    pub(super) fn direct_over(&self, address: &str, opened: Option<BoxStream>) -> Route {
+        let received = ReadCount::default();
+        let channel = dial_with_keep_alive(&self.platform, address, CONNECT, self.keep_alive, opened, received.clone());
+        Route { address: address.to_owned(), channel, relay: None, received }
     }
 
     /// The direct route to `address`, if full-sized messages pass it in both directions.
@@ -88,16 +96,18 @@ impl RouteFinder {
         if self.followers(&route.address).is_empty() {
             return Err(NoRoute::NotFound);
         }
+        let received_before = route.received.bytes();
         sleep(patience / 2).await;
         let other = async {
             sleep(patience / 2).await;
             if route.relay.is_some() { self.any(&route.address).await } else { self.relayed(&route.address).await }
         };
-        tokio::select! {
+        let other = tokio::select! {
             biased;
-            true = probe(&route.channel) => Err(NoRoute::NotNeeded),
-            other = Box::pin(other) => other,
-        }
+            true = probe(&route.channel) => return Err(NoRoute::NotNeeded),
+            other = Box::pin(other) => other?,
+        };
+        if route.received.bytes() - received_before >= PROBE_BYTES { Err(NoRoute::NotNeeded) } else { Ok(other) }
     }
 
     /// The first route to `leader` that works.
@@ -158,11 +168,12 @@ impl RouteFinder {
             _ => return Err(NoRoute::NotFound),
         }
         let stream = self.platform.net.secure(stream).await.map_err(|_| NoRoute::NotFound)?;
-        let channel = channel_over(stream, self.keep_alive);
+        let received = ReadCount::default();
+        let channel = channel_over(received.of(stream), self.keep_alive);
         if !probe(&channel).await {
             return Err(NoRoute::NotFound);
         }
-        Ok(Route { address: leader.to_owned(), channel, relay: Some(follower.address) })
+        Ok(Route { address: leader.to_owned(), channel, relay: Some(follower.address), received })
     }
 }
 

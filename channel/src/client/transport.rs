@@ -9,10 +9,9 @@ use prost::Message;
 use tokio::time::{Instant, sleep};
 use tonic::transport::Channel;
 
-use super::dial::dial_with_keep_alive;
 use super::outcome::CallError;
 use super::race::{Race, Winner};
-use super::route::{Route, RouteFinder, STALL};
+use super::route::{NoRoute, Route, RouteFinder};
 use crate::credentials::{Credentials, seal};
 use crate::names::Names;
 use crate::platform::Platform;
@@ -175,17 +174,24 @@ impl Transport {
             Box::pin(self.routes().relayed(preferred)).await.ok()
         };
         match self.race(preferred, times_named).run(&*self.platform.net, relayed).await? {
-            Winner::Direct(address, stream) => {
-                let channel = dial_with_keep_alive(&self.platform, address, CONNECT, KEEP_ALIVE, Some(stream));
-                Some(Route { address: address.to_owned(), channel, relay: None })
-            }
+            Winner::Direct(address, stream) => Some(self.routes().direct_over(address, Some(stream))),
             Winner::Relayed(route) => Some(route),
         }
     }
 
-    /// Another route to the same controller, if `route` stalls from now on.
-    pub(super) async fn bypass(&self, route: &Route) -> Option<Route> {
-        self.routes().bypass(route, STALL).await.ok()
+    /// Where to ask instead, if `route` stalls for `patience` from now on. Another route to the same controller is kept for that.
+    pub(super) async fn bypass(&self, route: &Route, patience: Duration) -> Option<String> {
+        match self.routes().bypass(route, patience).await {
+            Ok(other) => {
+                self.keep(other);
+                Some(route.address.clone())
+            }
+            Err(NoRoute::OtherLeader(leader)) => {
+                self.drop_connection(route);
+                Some(leader)
+            }
+            Err(NoRoute::NotNeeded | NoRoute::NotFound) => None,
+        }
     }
 
     /// This connection has failed, or hangs.
