@@ -12,6 +12,7 @@ use crate::resources::BitSet;
 
 impl Cluster {
     /// The indexes of those `nodes` that have jobs, each of which may be requeued and fits on the sleeping nodes of its partition.
+    /// That partition must have a sleeping node for each of its busy ones among `nodes`.
     pub fn replaceable_by_sleepers(&self, nodes: &[&Node]) -> BTreeSet<u32> {
         let inventory = self.inventory();
         let asleep = self.nodes.iter().filter(|node| !node.is_awake() && node.is_usable());
@@ -19,15 +20,22 @@ impl Cluster {
         if sleepers.is_empty() {
             return BTreeSet::new();
         }
+        let busy: Vec<_> = nodes.iter().filter(|node| !node.allocations.is_empty()).collect();
+        let to_replace: BitSet = busy.iter().filter_map(|node| inventory.position_of(node.index())).collect();
+        let has_enough = |name: &str| {
+            let Some(partition) = inventory.partitions.get(name) else { return false };
+            let count = |among: &BitSet| partition.positions.iter().filter(|it| among.contains(**it)).count();
+            count(&to_replace) <= count(&sleepers)
+        };
         let mut known = BTreeMap::new();
         let mut can_move = |sluid: &u64| {
             let Some(job) = self.jobs.get(*sluid).filter(|job| job.may_requeue()) else { return false };
             let Some(allocation) = job.live_attempt().and_then(|it| it.allocation.as_ref()) else { return false };
-            let class = known.entry((job.interned().class_number, allocation.partition.as_str()));
-            *class.or_insert_with(|| fits_on(job, &allocation.partition, &sleepers, &inventory))
+            let partition = allocation.partition.as_str();
+            let class = known.entry((job.interned().class_number, partition));
+            *class.or_insert_with(|| has_enough(partition) && fits_on(job, partition, &sleepers, &inventory))
         };
-        let busy = nodes.iter().filter(|node| !node.allocations.is_empty());
-        busy.filter(|node| node.allocations.keys().all(&mut can_move)).map(|node| node.index()).collect()
+        busy.into_iter().filter(|node| node.allocations.keys().all(&mut can_move)).map(|node| node.index()).collect()
     }
 }
 

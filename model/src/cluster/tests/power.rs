@@ -74,6 +74,22 @@ fn sleeping_nodes_replace_a_node_only_if_they_could_take_all_its_jobs() {
     assert!(!is_replaceable(&[named], "n1"));
 }
 
+#[test]
+fn a_sleeping_node_replaces_only_one_busy_node() {
+    for (awake, replaced) in [("n[1-2]", 2), ("n[1-3]", 0)] {
+        let mut scene = site(&format!("SuspendExcNodes={awake}\n"));
+        scene.run(batch(), &[(0, 1)]);
+        scene.run(batch(), &[(1, 1)]);
+        calls_after(&mut scene, 100);
+        advance(&mut scene, 30);
+        assert_eq!(
+            scene.cluster.replaceable_by_sleepers(&[node(&scene, 0), node(&scene, 1)]).len(),
+            replaced,
+            "{awake}"
+        );
+    }
+}
+
 fn waiting_on(scene: &mut Scene, index: u32) -> u64 {
     let sluid = scene.submit(changed(batch(), |spec| spec.timing.time_limit_s = Some(60)));
     scene.place(sluid, &[(index, 1)]).unwrap();
