@@ -169,22 +169,23 @@ struct Hearing {
     is_lost: bool,
 }
 
-/// `SlurmdTimeout=0` never declares a node down.
+/// `SlurmdTimeout=0` never declares a node down. A silent one is still marked, so that no job waits for it.
 fn judge(node: &Node, hearing: Hearing, limit: Duration) -> Option<command::Body> {
     let (index, epoch) = (node.index(), node.row.epoch);
     let Hearing { heard, silence, counted, listened, is_lost } = hearing;
-    if silence < limit / 3 || limit.is_zero() {
+    let suspect_after = if limit.is_zero() { Duration::from_secs(SILENCE_DEFAULT_S.into()) } else { limit } / 3;
+    if silence < suspect_after {
         // A node that was lost early has been silent for less than a third of the limit, and has not returned.
         let back = heard
             && node.row.not_responding
             && silence < Duration::from_millis(heartbeat_ms(limit.as_secs() as u32).into());
         return back.then_some(command::Body::ReturnNode(ReturnNode { node: index, epoch }));
     }
-    if counted.min(listened) >= limit && !is_lost {
+    if !limit.is_zero() && counted.min(listened) >= limit && !is_lost {
         let why = NOT_RESPONDING.to_owned();
         return Some(command::Body::LoseNode(LoseNode { node: index, epoch, why, ..LoseNode::default() }));
     }
-    if listened >= limit / 3 && !node.row.not_responding {
+    if listened >= suspect_after && !node.row.not_responding {
         return Some(command::Body::SuspectNode(SuspectNode { node: index, epoch }));
     }
     None
@@ -251,7 +252,13 @@ mod tests {
     }
 
     #[test]
-    fn with_a_slurmd_timeout_of_zero_no_node_is_lost() {
-        assert_eq!(judge(&node(NodeBase::Up, false), Duration::from_secs(9999), LIMIT, Duration::ZERO, true), None);
+    fn with_a_slurmd_timeout_of_zero_a_silent_node_is_marked_and_never_lost() {
+        let after = |is_marked, seconds| {
+            judge(&node(NodeBase::Up, is_marked), Duration::from_secs(seconds), LIMIT, Duration::ZERO, true)
+        };
+        assert_eq!(after(false, 99), None);
+        assert!(matches!(after(false, 100), Some(command::Body::SuspectNode(_))));
+        assert_eq!(after(true, 9999), None);
+        assert!(matches!(after(true, 0), Some(command::Body::ReturnNode(_))));
     }
 }
