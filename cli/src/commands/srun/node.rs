@@ -352,15 +352,13 @@ impl Link {
         // Controllers may all be away while the node is there: it must not wait for them.
         let answer = timeout(ASK_WITHIN, client.call(wait_for(&self.step, 0))).await;
         let Ok(Ok(reply::Body::StepNow(now))) = answer else { return None };
-        outcome_on(&self.place.node, self.step.attempt, now)
+        outcome_on(&self.place.node, now)
     }
 }
 
 /// What the cluster's answer means for the tasks of this run on this node. `None`: they may still run.
-fn outcome_on(node: &str, attempt: u32, now: StepNow) -> Option<StepOutcome> {
-    // A controller of 0.4.0 ignores the run in the question, and answers for the newest one.
-    let is_of_later_run = attempt != 0 && now.step.as_ref().is_some_and(|info| info.restarts >= attempt);
-    if !now.known || is_of_later_run {
+fn outcome_on(node: &str, now: StepNow) -> Option<StepOutcome> {
+    if !now.known {
         return Some(StepOutcome { node_failed: false, wait_status: NOT_REPORTED });
     }
     // With `--no-kill` the job goes on, and the step would never end by itself.
@@ -385,20 +383,7 @@ async fn next_input<'a>(
 
 #[cfg(test)]
 mod tests {
-    use muster_proto::wire::StepInfo;
-
     use super::*;
-
-    #[test]
-    fn an_answer_about_a_later_run_is_no_result_of_this_one() {
-        let status = |restarts, reached| {
-            let step = Some(StepInfo { restarts, ..StepInfo::default() });
-            let now = StepNow { known: true, step, reached, ..StepNow::default() };
-            outcome_on("n1", 2, now).map(|outcome| outcome.wait_status)
-        };
-        assert_eq!([status(1, false), status(1, true)], [None, Some(0)]);
-        assert_eq!([status(2, false), status(2, true)], [Some(NOT_REPORTED); 2]);
-    }
 
     #[test]
     fn a_refusal_of_another_users_step_is_final_at_once() {
