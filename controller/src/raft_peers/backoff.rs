@@ -17,6 +17,8 @@ const FIRST: Duration = Duration::from_millis(50);
 pub(super) const CERTIFICATE_MAX: Duration = Duration::from_secs(5);
 /// Well below the duration of an election.
 pub(super) const PASSING_MAX: Duration = Duration::from_millis(500);
+/// A new controller refuses the others until it has its store. A passing refusal that lasts longer causes a warning.
+const PASSES_WITHIN: Duration = Duration::from_secs(30);
 
 /// For one peer.
 #[derive(Debug, Default)]
@@ -29,6 +31,8 @@ pub(super) struct Backoff {
     /// The last answer, even if it was a refusal.
     answered: Option<Instant>,
     refusals: u64,
+    /// When the present refusals cause a warning. `None`: they have caused it, or there are none.
+    warns_at: Option<Instant>,
 }
 
 impl Backoff {
@@ -40,8 +44,14 @@ impl Backoff {
         let first = self.why.is_none();
         if first {
             self.why = Some(why.to_owned());
+            self.warns_at = Some(if max == PASSING_MAX { now + PASSES_WITHIN } else { now });
         }
         first
+    }
+
+    /// True once for each series of refusals.
+    fn is_warning_due(&mut self, now: Instant) -> bool {
+        self.warns_at.take_if(|at| *at <= now).is_some()
     }
 
     /// No process listens. The next one may be another process, so there is no pause.
@@ -102,13 +112,13 @@ impl SharedBackoff {
     }
 
     pub(super) fn refused(&self, why: &str, max: Duration) {
-        if self.get().refused(why, max, Instant::now()) {
-            let replica = self.replica;
-            tracing::warn!(
-                replica,
-                why,
-                "another controller refuses this one, or is refused by it: retrying with growing pauses"
-            );
+        const REFUSES: &str = "another controller refuses this one, or is refused by it: retrying with growing pauses";
+        let (replica, now) = (self.replica, Instant::now());
+        let is_first = self.get().refused(why, max, now);
+        if self.get().is_warning_due(now) {
+            tracing::warn!(replica, why, "{REFUSES}");
+        } else if is_first {
+            tracing::info!(replica, why, "{REFUSES}");
         }
     }
 
@@ -161,6 +171,17 @@ mod tests {
         assert_eq!(backoff.pauses(start), Some("no"));
         assert_eq!(backoff.pauses(start + FIRST), None);
         assert!(backoff.accepted(start), "its end is logged");
+    }
+
+    #[test]
+    fn a_passing_refusal_causes_a_warning_only_if_it_lasts() {
+        let (mut backoff, start) = (Backoff::default(), Instant::now());
+        backoff.refused("no", PASSING_MAX, start);
+        let times = [start, start + PASSES_WITHIN, start + PASSES_WITHIN * 2];
+        assert_eq!(times.map(|now| backoff.is_warning_due(now)), [false, true, false]);
+        backoff.accepted(start);
+        backoff.refused("no", CERTIFICATE_MAX, start);
+        assert!(backoff.is_warning_due(start));
     }
 
     #[test]
