@@ -148,7 +148,7 @@ snapshot inspect state
 snapshot try state -- true
 snapshot try missing
 snapshot restore missing
-snapshot restore missing --config host --name c1
+snapshot restore missing --config host --name c1 --no-hold
 snapshot restore missing --ignore-address
 snapshot list
 snapshot adopted
