@@ -11,7 +11,7 @@ use futures::stream::{FuturesUnordered, StreamExt};
 use muster_proto::wire::relay_client::RelayClient;
 use muster_proto::wire::relay_frame::Body;
 use muster_proto::wire::{NotLeader, Padding, RelayTarget};
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::Channel;
 
 use super::dial::{DAEMON_KEEP_ALIVE, channel_over, dial_with_keep_alive};
@@ -25,7 +25,7 @@ pub const STALL: Duration = Duration::from_millis(600);
 /// More than a jumbo frame of 9,000 bytes holds.
 const PROBE_BYTES: usize = 10_000;
 /// A follower has this head start before the next one is tried too.
-const FOLLOWER_HEAD_START: Duration = Duration::from_millis(100);
+const FOLLOWER_HEAD_START: Duration = Duration::from_millis(200);
 /// Longest wait for a further follower when one has not relayed. The leader may be dead, and a silent follower must not delay a failover.
 const AFTER_REFUSAL: Duration = Duration::from_millis(400);
 /// Longest wait for a new route, from its connection to the answer to its probe.
@@ -130,16 +130,19 @@ impl RouteFinder {
             let first = self.platform.random.below(followers.len() as u64) as usize;
             followers.rotate_left(first);
         }
-        let mut reaching = FuturesUnordered::new();
+        // A follower can lack the link to the leader too, so none of them is waited for alone.
+        let (began, mut last_start) = (Instant::now(), Duration::ZERO);
+        let mut tries = FuturesUnordered::new();
         for (turn, follower) in (0..).zip(followers) {
-            reaching.push(self.reach_after(FOLLOWER_HEAD_START * turn, follower));
+            last_start = FOLLOWER_HEAD_START * turn;
+            tries.push(self.try_after(last_start, follower, leader));
         }
         let mut wait = Duration::MAX;
-        while let Ok(Some(reached)) = timeout(wait, reaching.next()).await {
-            let Some(follower) = reached else { continue };
-            match timeout(OPEN_MAX, self.through(follower, leader)).await {
-                Ok(Err(NoRoute::NotFound)) | Err(_) => wait = AFTER_REFUSAL,
-                Ok(found) => return found,
+        while let Ok(Some(tried)) = timeout(wait, tries.next()).await {
+            match tried {
+                None => {}
+                Some(Err(NoRoute::NotFound)) => wait = last_start.saturating_sub(began.elapsed()) + AFTER_REFUSAL,
+                Some(found) => return found,
             }
         }
         Err(NoRoute::NotFound)
@@ -149,9 +152,11 @@ impl RouteFinder {
         self.controllers.iter().map(String::as_str).filter(|address| *address != leader).collect()
     }
 
-    async fn reach_after(&self, delay: Duration, follower: &str) -> Option<Route> {
+    /// `None`: the follower was not reached.
+    async fn try_after(&self, delay: Duration, follower: &str, leader: &str) -> Option<Result<Route, NoRoute>> {
         sleep(delay).await;
-        self.working_direct(follower).await
+        let reached = self.working_direct(follower).await?;
+        Some(timeout(OPEN_MAX, self.through(reached, leader)).await.unwrap_or(Err(NoRoute::NotFound)))
     }
 
     async fn through(&self, follower: Route, leader: &str) -> Result<Route, NoRoute> {
