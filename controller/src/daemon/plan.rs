@@ -29,6 +29,8 @@ pub(super) struct Plan {
     pub(super) beside_stored: Option<Parsed>,
     /// About the configuration, for the log.
     pub(super) warnings: Vec<String>,
+    /// See [`StartConfig`].
+    pub(super) notes: Vec<String>,
     pub(super) name: String,
     pub(super) listen: String,
     pub(super) replica_listen: String,
@@ -46,7 +48,8 @@ impl Plan {
         let conf_path = flags.conf_path();
         // Absolute, because the daemon changes its directory and reads the file again.
         let conf_path = std::path::absolute(&conf_path).with_context(|| conf_path.display().to_string())?;
-        let StartConfig { files, mut config, beside_stored, mut warnings } = StartConfig::read(&conf_path, flags)?;
+        let StartConfig { files, mut config, beside_stored, mut warnings, notes } =
+            StartConfig::read(&conf_path, flags)?;
         let home = Home::of_host();
         home.check_format_for(&conf_path, &config.cluster_name)?;
         if is_copy(&conf_path) && nix::unistd::geteuid().is_root() {
@@ -83,6 +86,7 @@ impl Plan {
             files,
             beside_stored,
             warnings,
+            notes,
             listen,
             replica_listen,
             state_dir,

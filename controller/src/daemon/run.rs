@@ -70,6 +70,7 @@ pub(crate) fn exit_at_once(status: i32) -> ! {
 fn start(flags: &Flags, plan: Plan, early: EarlySignals, ready: Option<&detach::Ready>) -> Result<()> {
     log::open(flags, &plan.config).context("cannot open the log")?;
     plan.warnings.iter().for_each(|line| tracing::warn!("{line}"));
+    plan.notes.iter().for_each(|line| tracing::info!("{line}"));
     let record = StateRecord::check(&plan)?;
     let pid_file = pid_file::PidFile::write(flags, &plan.config);
     plan.prepare_state_dir()?;

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Result, bail};
 use muster_channel::Home;
 use muster_controller::{read_config, stored_config};
-use muster_dialect::conf::{self, Config, Parsed};
+use muster_dialect::conf::{self, Config, Parsed, Severity};
 use muster_proto::durable::ConfigFiles;
 use nix::unistd::User;
 
@@ -24,6 +24,8 @@ pub(super) struct StartConfig {
     pub(super) beside_stored: Option<Parsed>,
     /// For the log.
     pub(super) warnings: Vec<String>,
+    /// Likewise, but a healthy cluster may have these.
+    pub(super) notes: Vec<String>,
 }
 
 impl StartConfig {
@@ -36,8 +38,8 @@ impl StartConfig {
         let Some(config) = own.config.clone() else {
             bail!("the configuration cannot be used:\n{}", own.errors().join("\n"));
         };
-        let warnings = own.diagnostics.iter().map(ToString::to_string).collect();
-        Ok(Self { files: own.files.into_iter().collect(), beside_stored: None, config, warnings })
+        let (warnings, notes) = warnings_and_notes(&own);
+        Ok(Self { files: own.files.into_iter().collect(), beside_stored: None, config, warnings, notes })
     }
 
     fn stored(own: &Parsed, path: &Path, flags: &Flags) -> Option<Self> {
@@ -45,12 +47,12 @@ impl StartConfig {
         let directory = state_dir(local, flags).ok()?;
         let (version, files) = stored_config(&directory)?;
         let parsed = conf::on_host(&files.texts(), own);
+        let (mut warnings, notes) = warnings_and_notes(&parsed);
         let mut config = parsed.config.filter(|config| config.cluster_name == local.cluster_name)?;
         // root opens these files and becomes this user. SlurmUser can write the copy, and must not choose them.
         config.slurmctld_log_file.clone_from(&local.slurmctld_log_file);
         config.slurmctld_pid_file.clone_from(&local.slurmctld_pid_file);
         config.state_save_location.clone_from(&local.state_save_location);
-        let mut warnings: Vec<String> = parsed.diagnostics.iter().map(ToString::to_string).collect();
         let names_user = local.setting("SlurmUser").is_some();
         if names_user {
             config.slurm_user.clone_from(&local.slurm_user);
@@ -63,8 +65,17 @@ impl StartConfig {
             config.slurm_user = owner;
         }
         warnings.extend(difference(own, path, version, &files));
-        Some(Self { files, config, beside_stored: Some(own.clone()), warnings })
+        Some(Self { files, config, beside_stored: Some(own.clone()), warnings, notes })
     }
+}
+
+fn warnings_and_notes(parsed: &Parsed) -> (Vec<String>, Vec<String>) {
+    let (mut warnings, mut notes) = (Vec::new(), Vec::new());
+    for found in &parsed.diagnostics {
+        let list = if found.severity == Severity::Note { &mut notes } else { &mut warnings };
+        list.push(found.to_string());
+    }
+    (warnings, notes)
 }
 
 /// Whether this slurm.conf is the copy of a version that `muster join` has stored.
