@@ -34,7 +34,7 @@ must muster snapshot save "$DIR/snapshot"
 cancel "$cancelled"
 
 restore
-expect "$cancelled $array $dependent" "$(held)" "the list after the restore"
+expect "$cancelled ${array}_[1-2] $dependent" "$(held)" "the list after the restore"
 open_partition
 must srun true
 expect 'PENDING held after a restore' "$(queued "$cancelled" '%T %r')"

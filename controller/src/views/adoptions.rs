@@ -2,7 +2,7 @@
 
 use muster_dialect::hostlist;
 use muster_model::cluster::Job;
-use muster_proto::durable::{AdoptionRow, adoption_row::Outcome};
+use muster_proto::durable::{AdoptionRow, TaskRange, adoption_row::Outcome};
 use muster_proto::wire::AdoptionList;
 
 use crate::context::ReplicaContext;
@@ -28,9 +28,18 @@ pub(crate) fn adoptions(member: &ReplicaContext, caller: &Caller) -> Result<Adop
 fn held_row(job: &Job) -> AdoptionRow {
     AdoptionRow {
         sluid: job.sluid(),
-        job: job.row.job_text(),
+        job: held_id(job),
         user: job.spec().identity.user_name.clone(),
         outcome: Outcome::Held.into(),
         ..AdoptionRow::default()
     }
+}
+
+/// Names only the waiting tasks of an array, because a cancel of the array's id would end the running ones too.
+fn held_id(job: &Job) -> String {
+    if job.row.pending_tasks.is_empty() {
+        return job.row.job_text();
+    }
+    let ranges: Vec<String> = job.row.pending_tasks.iter().map(TaskRange::to_string).collect();
+    format!("{}_[{}]", job.row.array_job_id, ranges.join(","))
 }
