@@ -2,6 +2,8 @@
 //!
 //! The checker derives the paths from the cuts alone. It knows nothing of relays.
 
+use std::collections::BTreeSet;
+
 use crate::oracle::Seen;
 use crate::oracle::links::LinksSeen;
 
@@ -9,6 +11,10 @@ use crate::oracle::links::LinksSeen;
 const COMMAND_MS_MAX: u64 = 2_000;
 /// A node is heard within this time, ms. It is less than `SlurmdTimeout`.
 const UNHEARD_MS_MAX: u64 = 1_800;
+/// The leader marks a node after a third of `SlurmdTimeout`. So one that stays marked for this time, ms, is not heard in time.
+const MARKED_MS_MAX: u64 = 1_100;
+/// The marks are recorded at least so often, ms.
+const LOOKS_APART_MS_MAX: u64 = 20;
 /// The controllers find each other again within this time after a change, ms.
 const SETTLE_MS: u64 = 1_000;
 
@@ -24,7 +30,10 @@ pub(super) fn check(seen: &Seen) -> Vec<String> {
             found.push(format!("a submit was not served in time, although it had a path {path}: {command:?}"));
         }
     }
+    let marks: BTreeSet<(&String, u64)> = links.unheard.iter().map(|(at_ms, node)| (node, *at_ms)).collect();
     let unheard = links.unheard.iter().find_map(|(at_ms, node)| {
+        let before_ms = at_ms.checked_sub(MARKED_MS_MAX)?;
+        marks.range((node, before_ms.saturating_sub(LOOKS_APART_MS_MAX))..=(node, before_ms)).next()?;
         let path = path(links, node, at_ms.saturating_sub(UNHEARD_MS_MAX), *at_ms)?;
         Some(format!("{node} was not heard at {at_ms} ms, although it had a path {path}"))
     });
@@ -76,7 +85,7 @@ mod tests {
             login: "login".into(),
             cuts: cuts.iter().map(cut).collect(),
             leaders: vec![(0, Some("c1".into()))],
-            unheard: vec![(5_000, "n1".into())],
+            unheard: vec![(3_900, "n1".into()), (5_000, "n1".into())],
             commands: vec![Command { asked_ms: 5_000, accepted_ms: None }],
         };
         check(&Seen { links, ..Seen::default() }).len()

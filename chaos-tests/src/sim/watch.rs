@@ -142,7 +142,8 @@ impl Watch {
         }
         let Some((_, replica)) = leader else { return };
         look(replica, |cluster| {
-            let unheard = cluster.nodes.iter().filter(|node| node.row.not_responding);
+            // The leader refuses a node whose fence has begun, also if it has a path again.
+            let unheard = cluster.nodes.iter().filter(|node| node.row.not_responding && !node.row.fencing);
             links.unheard.extend(unheard.map(|node| (now_ms, node.name().to_owned())));
         });
     }

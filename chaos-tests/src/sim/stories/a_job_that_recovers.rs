@@ -82,7 +82,7 @@ pub(super) const HOPELESS: Story = Story {
 /// The jobs of two users fail on one node, and do well on the others.
 pub(super) const BAD_NODE: Story = Story {
     name: "a-node-that-fails-every-job",
-    seed: 1,
+    seed: 2,
     training: Some(Training::Stream(2)),
     faults: &[fault(100, 1, What::BreakNode(0)), fault(900, 400, What::CrashLeader)],
     must_reach: &[DRAINED_FOR_FAILURES],

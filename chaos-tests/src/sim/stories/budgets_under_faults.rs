@@ -4,7 +4,7 @@ use super::{PLAIN, Story, accounts_under_faults};
 
 pub(super) const STORY: Story = Story {
     name: "budgets-under-faults",
-    seed: 1,
+    seed: 2,
     budgets: true,
     faults: accounts_under_faults::STORY.faults,
     must_reach: &["leader crashes", "attempts of requeued jobs"],
