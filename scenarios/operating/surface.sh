@@ -55,7 +55,9 @@ daemon_options muster-controller controller/src/daemon/flags.rs
 daemon_options muster-noded noded/src/daemon/flags.rs
 daemon_options "muster-noded pam" noded/src/daemon/pam.rs
 daemon_options "muster-noded sackd" noded/src/daemon/sackd.rs
-in_source '"\K(muster_[a-z_]+|Muster[A-Z]\w+|\w+(?=", // Muster.s own))' dialect/src/conf | fact configuration
+in_source '"\K(muster_[a-z_]+|Muster[A-Z]\w+)' dialect/src/conf | fact configuration
+# The one word of Muster's own that lacks the prefix.
+in_source 'BF_SHORTEST_FIRST: word\("\w+", "\K\w+' dialect/src/conf/parameters | fact configuration
 in_source '^ *key\("\K\w+' dialect/src/conf/fence_keys.rs | fact "configuration fence.conf"
 in_source '"\KMUSTER_[A-Z_]+(?="(?! \d))' {channel,cli,controller,noded}/src dialect/src/step_marker.rs | grep -vx MUSTER_RENEW | fact variable
 in_source '"\KMUSTER_[A-Z_]+' controller/src/request/kind.rs | fact request
@@ -148,6 +150,7 @@ snapshot inspect state
 snapshot try state -- true
 snapshot try missing
 snapshot restore missing
+snapshot restore missing --config host --name c1
 snapshot restore missing --config host --name c1 --no-hold
 snapshot restore missing --ignore-address
 snapshot list
