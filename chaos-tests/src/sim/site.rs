@@ -134,8 +134,8 @@ impl Shape {
         let nodes = if story.gangs { 2 } else { Self::default().nodes };
         let (accounts, gangs) = (story.accounts, story.gangs);
         let shape = Self { replicas, nodes, fencing, leases, accounts, gangs, story: Some(story), ..Self::default() };
-        // A leader needs eight seconds to find that it reaches no device, and a hand-over makes it repeat a level.
-        let shape = if story.leaders_bmc_links == BmcLink::Up { shape } else { Self { safety_ms: 30_000, ..shape } };
+        // A leader needs eight seconds to find that it reaches no device.
+        let shape = if story.leaders_bmc_links == BmcLink::Up { shape } else { Self { safety_ms: 22_000, ..shape } };
         let shape = story.training.map_or(shape, |training| shape.with_training(training));
         if story.witnesses { shape.with_witnesses() } else { shape }
     }

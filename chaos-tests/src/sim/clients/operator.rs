@@ -11,6 +11,7 @@ use tokio::time::sleep;
 
 use super::{Stage, client};
 use crate::oracle::Told;
+use crate::sim::bmc::BmcLink;
 use crate::sim::chance::Dice;
 use crate::sim::clock::EPOCH_MS;
 use crate::sim::site::SLURM_UID;
@@ -23,10 +24,12 @@ const HAND_OVER_EVERY: u64 = 25;
 pub(super) async fn run(world: World, stage: Stage) {
     let mut dice = Dice::new(world.seed, "operator");
     let client = client(&world, SLURM_UID, "operator", world.shape.client_doors());
+    // A new leader repeats the call that was under way, so the turn of the next controller would hardly come.
+    let waits_for_devices = world.shape.story.is_some_and(|story| story.leaders_bmc_links != BmcLink::Up);
     while !stage.is_closed() {
         sleep(Duration::from_millis(dice.between(50, 300))).await;
         hurry(&world, &client).await;
-        if world.shape.faults && !stage.is_done() && dice.once_in(HAND_OVER_EVERY) {
+        if world.shape.faults && !waits_for_devices && !stage.is_done() && dice.once_in(HAND_OVER_EVERY) {
             let told = client.call(request::Body::TransferLeader(TransferLeader::default())).await;
             world
                 .trace

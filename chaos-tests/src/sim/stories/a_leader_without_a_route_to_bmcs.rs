@@ -8,7 +8,7 @@ pub(super) const CUT: Story = Story {
     seed: 2,
     devices: WORKING,
     leaders_bmc_links: BmcLink::Cut,
-    faults: &[fault(1_500, 27_000, What::CutNode(0))],
+    faults: &[fault(1_500, 18_000, What::CutNode(0))],
     lasting: true,
     must_reach: &[FOLLOWERS_CALLED, STRIKES_ON_WORK, "fences confirmed"],
     ..PLAIN
