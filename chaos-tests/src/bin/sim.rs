@@ -111,8 +111,9 @@ fn parse() -> Result<Wanted> {
     if wanted.shape.training.is_some() && !kinds.iter().all(goes_with_training) {
         bail!("--training and --outages go only with --fencing, --leases and --witnesses");
     }
-    if wanted.shape.links.is_some() && !kinds.iter().all(|kind| ["--fencing", "--leases", "--witnesses"].contains(kind))
-    {
+    let goes_with_links =
+        |kind: &&str| ["--links", "--each-link", "--fencing", "--leases", "--witnesses"].contains(kind);
+    if wanted.shape.links.is_some() && !kinds.iter().all(goes_with_links) {
         bail!("--links and --each-link go only with --fencing, --leases and --witnesses");
     }
     // A seed on the command line replaces the story's own.
@@ -139,6 +140,8 @@ fn kinds(shape: &Shape) -> Vec<&'static str> {
         (shape.training == Some(Training::Fleet), "--outages"),
         (shape.restore, "--restore"),
         (shape.crowd, "--crowd"),
+        (shape.links == Some(LinkFaults::Random), "--links"),
+        (shape.links == Some(LinkFaults::Each), "--each-link"),
     ];
     kinds.into_iter().filter_map(|(is_on, option)| is_on.then_some(option)).collect()
 }
