@@ -19,7 +19,7 @@ pub const NO_LEADER: &str = "No leader answers: nothing can be changed.";
 pub struct Remark {
     /// The line as it is shown.
     pub text: String,
-    /// The alert that fires for it. `None`: nobody has to act.
+    /// The alert that fires for it. `None`: the line is only information.
     pub(super) alert: Option<Alert>,
 }
 
@@ -29,7 +29,7 @@ impl Remark {
         Self { text, alert: Some(alert) }
     }
 
-    /// Something that needs nobody.
+    /// Information that needs no action.
     pub(super) fn note(text: String) -> Self {
         Self { text, alert: None }
     }
