@@ -137,6 +137,7 @@ impl Shape {
         // A leader needs eight seconds to find that it reaches no device.
         let shape = if story.leaders_bmc_links == BmcLink::Up { shape } else { Self { safety_ms: 22_000, ..shape } };
         let shape = story.training.map_or(shape, |training| shape.with_training(training));
+        let shape = if story.cuts_links { shape.with_links(LinkFaults::Random) } else { shape };
         if story.witnesses { shape.with_witnesses() } else { shape }
     }
 

@@ -33,6 +33,7 @@ mod leases;
 mod munged_dies_at_the_leader;
 mod noded_dies_under_steps;
 mod nodes_return_as_they_are_given_up;
+mod only_one_follower_gets_large_packets;
 mod retries_that_must_not_be_carried_out;
 mod the_dead_return_after_forced_recovery;
 mod two_reinstalled_replicas;
@@ -56,6 +57,8 @@ pub struct Story {
     pub(super) devices: Option<Devices>,
     /// The links to them of the leader that makes the first call.
     pub(super) leaders_bmc_links: BmcLink,
+    /// Whether its faults cut links, so that P13 is checked.
+    pub(super) cuts_links: bool,
     /// Whether nodes keep leases.
     pub(super) leases: bool,
     /// Whether six nodes keep leases, and extend those of each other.
@@ -98,7 +101,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 59] = [
+pub const ALL: [&Story; 60] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_job_that_recovers::SILENT_NODE,
@@ -153,6 +156,7 @@ pub const ALL: [&Story; 59] = [
     &munged_dies_at_the_leader::STORY,
     &nodes_return_as_they_are_given_up::STORY,
     &noded_dies_under_steps::STORY,
+    &only_one_follower_gets_large_packets::STORY,
     &retries_that_must_not_be_carried_out::STORY,
     &the_dead_return_after_forced_recovery::STORY,
     &two_reinstalled_replicas::STORY,
@@ -167,6 +171,7 @@ const PLAIN: Story = Story {
     replicas: 3,
     devices: None,
     leaders_bmc_links: BmcLink::Up,
+    cuts_links: false,
     leases: false,
     witnesses: false,
     gangs: false,
