@@ -50,7 +50,7 @@ impl Storm {
         let (boot, working) = (machine.boot_id(), machine.works(now_ms));
         self.world.trace.event_at(now_ms, &format!("{boot} loses its power, working: {working}"));
         let meant = self.is_being_fenced(&boot);
-        self.count(if meant { "strikes" } else { "strikes on a boot that nobody fences" });
+        self.count(if meant { "strikes" } else { "strikes without an open fence" });
         if meant && working {
             self.count(STRIKES_ON_WORK);
         }

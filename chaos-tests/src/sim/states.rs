@@ -160,7 +160,7 @@ pub const STATES: &[&str] = &[
     "story moments reached",
     "strikes",
     STRIKES_ON_WORK,
-    "strikes on a boot that nobody fences",
+    "strikes without an open fence",
     // With changes of the cluster.
     "clocks that jump",
     "jumps of all clocks",

@@ -30,6 +30,6 @@ pub(super) const LEADER_DIES: Story = Story {
         Moment::Fence(Step::Called),
         &[fault(0, 0, What::Rejoin(0)), fault(0, 700, What::CrashLeader), fault(0, 300, What::RebootNode(0))],
     )),
-    must_reach: &[FOLLOWERS_CALLED, "story moments reached", "leader crashes", "strikes on a boot that nobody fences"],
+    must_reach: &[FOLLOWERS_CALLED, "story moments reached", "leader crashes", "strikes without an open fence"],
     ..CUT
 };

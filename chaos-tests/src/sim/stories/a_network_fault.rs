@@ -16,7 +16,7 @@ pub(super) const STORY: Story = Story {
         fault(1_500, 11_000, What::CutNode(2)),
     ],
     must_reach: &["nodes lost", "fences held back", "fences cancelled"],
-    must_not_reach: &["strikes", "strikes on a boot that nobody fences"],
+    must_not_reach: &["strikes", "strikes without an open fence"],
     ..PLAIN
 };
 

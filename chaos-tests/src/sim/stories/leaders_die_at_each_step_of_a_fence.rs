@@ -21,7 +21,7 @@ pub(super) const CALLED: Story = Story {
 /// The dead leader's device works again later. The node must have no work then.
 pub(super) const STRUCK: Story = Story {
     name: "leader-dies-struck",
-    must_reach: &["story moments reached", "leader crashes", STRIKES_ON_WORK, "strikes on a boot that nobody fences"],
+    must_reach: &["story moments reached", "leader crashes", STRIKES_ON_WORK, "strikes without an open fence"],
     ..at(Step::Struck)
 };
 
