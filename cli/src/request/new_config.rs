@@ -1,14 +1,19 @@
 //! From files to a new version of the configuration: for `scontrol reconfigure` and `muster config`.
 
+use std::time::Duration;
+
 use muster_channel::{CallError, Home, NoAuth};
 use muster_dialect::conf::{self, Diagnostic, LOCAL_KEYS, Outcome, Parsed, Severity, Statements, file_name};
 use muster_dialect::errno;
-use muster_fields::own::{HostFiles, same_files};
+use muster_fields::own::{HostFiles, same_files, unsent_edits};
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::{ConfigText, Done, HostConfig, ListHostConfigs, Reconfigure, ShowConfig, reply, request};
+use tokio::time::timeout;
 
 use crate::connect::{Disk, Reach, Refusal, Reporter, unexpected};
 
+/// A controller answers within three seconds, even if its files hang.
+const CONTROLLER_FILES_WAIT_MAX: Duration = Duration::from_secs(4);
 /// What to do about a stale base.
 const STALE_ADVICE: &str = "add these changes to the files (\"muster config diff\" shows all differences), \
                             or undo them on purpose with \"muster config apply --force\"";
@@ -73,6 +78,7 @@ pub(crate) async fn apply_files(
 ) -> Result<(), Refusal> {
     let base = in_force(reach).await?;
     if is_copy(path) {
+        check_no_edit_waits(reach, &base, &request).await?;
         reporter.info(
             "this host has no files of its own, so the version in force stays: \"muster config edit\" changes it",
         );
@@ -82,6 +88,9 @@ pub(crate) async fn apply_files(
     if own.config.is_none() {
         let text = "the files have errors, and nothing has changed".to_owned();
         return Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before: own.errors(), text });
+    }
+    if Statements::of(&own.files) == Statements::of(&texts(&base)) {
+        check_no_edit_waits(reach, &base, &request).await?;
     }
     let files: ConfigFiles = own.files.iter().cloned().collect();
     (request.source, request.base_version) = (files.root().to_owned(), base.version);
@@ -106,6 +115,27 @@ pub(crate) async fn apply_files(
     }
     tell(reach, reporter, &base, &own.files, &done).await;
     Ok(())
+}
+
+/// Slurm's controller reads its own files. So a command that brings no change must not pass for the activation of those.
+async fn check_no_edit_waits(reach: &Reach, base: &ConfigText, request: &Reconfigure) -> Result<(), Refusal> {
+    if request.force {
+        return Ok(());
+    }
+    let ask = |address| {
+        let question = request::Body::ListHostConfigs(ListHostConfigs { nodes: false });
+        timeout(CONTROLLER_FILES_WAIT_MAX, reach.client.call_one(address, question))
+    };
+    let mut hosts = Vec::new();
+    for answer in futures::future::join_all(reach.client.controllers().iter().map(String::as_str).map(ask)).await {
+        if let Ok(Ok(reply::Body::HostConfigs(list))) = answer {
+            hosts.extend(list.hosts);
+        }
+    }
+    match unsent_edits(&hosts, base.version) {
+        Some(text) => Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before: Vec::new(), text }),
+        None => Ok(()),
+    }
 }
 
 /// Puts files in force that were made from a version. Refused unless `base` is still in force.

@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use futures::FutureExt;
+use muster_dialect::conf::extensions::JOB_SUBMIT;
 use muster_dialect::conf::parameters::EXPEDITED_REQUEUE;
 use muster_dialect::{errno, raw};
 use muster_fields::records::Job;
@@ -14,6 +15,7 @@ use muster_proto::wire::ListJobs;
 use super::call::Call;
 use super::change::answer_of;
 use crate::filters::{Chain, Subject, job_records};
+use crate::join::await_saved_filter;
 use crate::request::Refusal;
 use crate::services::buffers::BufferScript;
 use crate::services::filter_memory::Verdict;
@@ -26,7 +28,7 @@ impl Call<'_> {
     /// `number`: of the job within its request.
     pub(super) async fn filter_job(&self, job: SubmitJob, number: usize) -> Result<SubmitJob, Refusal> {
         self.member.filter_memory.add_submission(self.caller.uid, &job);
-        let Some(chain) = self.filters().await? else { return Ok(job) };
+        let Some(chain) = self.newest_filters().await? else { return Ok(job) };
         let config = chain.config.clone();
         let verdict = self.verdict(chain, Subject::of_job(self.caller.uid, &job), number).await?;
         // A value from a filter that the site or its feature level forbids would make the leader refuse each job.
@@ -47,7 +49,7 @@ impl Call<'_> {
     }
 
     pub(super) async fn filter_update(&self, update: UpdateJob) -> Result<UpdateJob, Refusal> {
-        let Some(chain) = self.filters().await? else { return Ok(update) };
+        let Some(chain) = self.newest_filters().await? else { return Ok(update) };
         let record = self.changed_record(&chain, update.target.clone().unwrap_or_default()).await?;
         let subject = Subject {
             sender_uid: self.caller.uid,
@@ -58,6 +60,16 @@ impl Call<'_> {
             record: Some(record),
         };
         self.verdict(chain, subject, 0).await?.into_update(&update)
+    }
+
+    /// The filters, with a script that was just saved on this host.
+    async fn newest_filters(&self) -> Result<Option<Chain>, Refusal> {
+        let Some(chain) = self.filters().await? else { return Ok(None) };
+        if !chain.config.conf.uses(&JOB_SUBMIT) {
+            return Ok(Some(chain));
+        }
+        await_saved_filter(self.controller).await;
+        Ok(Chain::in_force(self.controller, self.member))
     }
 
     /// `None`: there are none.

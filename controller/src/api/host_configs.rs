@@ -8,6 +8,7 @@ use muster_proto::wire::{HostConfig, HostConfigList, ListHostConfigs, reply};
 use tokio::time::{Instant, timeout_at};
 
 use super::call::{ApiResult, Call};
+use crate::join::edited_files;
 use crate::request::Refusal;
 
 /// How long the leader waits for the nodes. Shorter than one try of a command.
@@ -23,6 +24,7 @@ impl Call<'_> {
     }
 
     async fn of_this_controller(&self) -> Result<HostConfigList, Refusal> {
+        let deadline = Instant::now() + ANSWER_WITHIN;
         let read_files = self.controller.settings.read_files.clone();
         let read = OWN_FILES.call("this host's configuration", ANSWER_WITHIN, move || read_files()).await;
         let read = read.unwrap_or_else(|why| Err(why.to_string()));
@@ -35,6 +37,9 @@ impl Call<'_> {
                 own.fingerprints = fingerprints(files.iter());
             }
             Err(errors) => own.error = errors.lines().next().unwrap_or_default().to_owned(),
+        }
+        if let Some(in_force) = self.member.config() {
+            own.edited_files = timeout_at(deadline, edited_files(self.controller, in_force)).await.unwrap_or_default();
         }
         Ok(HostConfigList { hosts: vec![own], silent: Vec::new() })
     }

@@ -3,7 +3,7 @@
 use muster_dialect::conf::extensions::is_only_filter;
 use muster_dialect::conf::{Diagnostic, Origin, PastVersion, Severity, Statements, directory_of};
 use muster_dialect::errno;
-use muster_model::cluster::setting_beyond;
+use muster_model::cluster::{Feature, setting_beyond};
 use muster_proto::durable::{ApplyConfig, ConfigFiles, ConfigRow, command};
 use muster_proto::wire::Reconfigure;
 
@@ -43,10 +43,12 @@ impl Call<'_> {
         }
         check_users(&files, self.controller, self.member).await?;
         let base_version = self.check_base(&files, &request).await?;
-        let may_drop = request.force || request.source.is_empty();
+        let may_drop = request.force || (request.source.is_empty() && !request.is_of_restart);
         let notes = notes + &super::extensions::check(self.controller, &files, may_drop).await?;
+        let keeps_changes = request.is_of_restart && self.has(Feature::RestartKeepsChanges);
         let (why, source) = (request.why, request.source);
-        let body = command::Body::ApplyConfig(ApplyConfig { files: Some(files), base_version, why, source });
+        let apply = ApplyConfig { files: Some(files), base_version, why, source, keeps_changes };
+        let body = command::Body::ApplyConfig(apply);
         let answer = self.propose(body).await?;
         add_one(&self.member.filter_workers.reloads);
         let mut message = if answer.message.is_empty() { notes.trim_start().to_owned() } else { answer.message };
@@ -59,8 +61,9 @@ impl Call<'_> {
     /// Refuses the files of a host if they would undo a version. Returns the version that must still be in force when
     /// they are applied, so that none slips in between.
     async fn check_base(&self, files: &ConfigFiles, request: &Reconfigure) -> Result<u64, Refusal> {
-        // A changed script comes with the other files of its base version, and its controller has compared it with the history.
-        if request.force || request.source.is_empty() || is_only_filter(&request.source) {
+        // A controller that sends its changed files has compared them with their base version.
+        let is_compared = request.is_of_restart || is_only_filter(&request.source);
+        if request.force || request.source.is_empty() || is_compared {
             return Ok(request.base_version);
         }
         self.member.local.replica.read_index().await?;

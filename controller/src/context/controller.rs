@@ -16,6 +16,7 @@ use crate::listing::ListingCoalescer;
 use crate::services::Counters;
 use crate::services::health::Health;
 use crate::services::limits::Limits;
+use crate::services::own_files::OwnFilesLink;
 use crate::services::users::{ClientIds, Users};
 use crate::settings::Settings;
 
@@ -44,6 +45,7 @@ pub(crate) struct ControllerContext {
     pub(crate) joining: tokio::sync::Mutex<()>,
     /// The scheduled snapshots of this controller.
     pub(crate) snapshots: watch::Sender<SnapshotList>,
+    pub(crate) own_files: OwnFilesLink,
     /// For `muster why`.
     pub(crate) why: Arc<tokio::sync::Mutex<Standing>>,
     pub(crate) queue_samples: crate::services::queue_samples::QueueSamples,
@@ -96,6 +98,7 @@ impl ControllerContext {
             store_id: parts.store_id,
             joining: tokio::sync::Mutex::default(),
             snapshots: watch::Sender::default(),
+            own_files: OwnFilesLink::default(),
             why: Arc::default(),
             queue_samples: Default::default(),
             removing: tokio::sync::Mutex::default(),

@@ -95,12 +95,11 @@ impl Plan {
         })
     }
 
-    /// The host's own files as the start has read them. `None`: they have errors.
-    pub(super) fn own_files(&self) -> Option<ConfigFiles> {
+    /// The host's own files as the start has read them. They may have errors.
+    pub(super) fn own_files(&self) -> ConfigFiles {
         match &self.beside_stored {
-            None => Some(self.files.clone()),
-            Some(own) if own.config.is_some() => Some(own.files.iter().cloned().collect()),
-            Some(_) => None,
+            None => self.files.clone(),
+            Some(own) => own.files.iter().cloned().collect(),
         }
     }
 

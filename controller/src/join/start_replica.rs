@@ -176,6 +176,7 @@ async fn learn_config(controller: &ControllerContext, member: &ReplicaContext) {
     if let Some(config) = member.config() {
         controller.limits.apply_config(&config.conf);
         controller.auth.web_tokens.reconfigured.notify_one();
+        controller.own_files.new_version.notify_one();
         let (slurm_user, slurmd_user) = (&config.conf.slurm_user, &config.conf.slurmd_user);
         controller.auth.administrators.learn(&*controller.users, slurm_user, slurmd_user).await;
         if let StoreKind::Disk(directory) = controller.settings.store.clone() {

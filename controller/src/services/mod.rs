@@ -15,6 +15,7 @@ pub(crate) mod interpreter;
 pub(crate) mod limits;
 pub(crate) mod mail;
 pub(crate) mod mail_text;
+pub(crate) mod own_files;
 pub mod priority;
 pub(crate) mod program;
 pub(crate) mod queue_samples;

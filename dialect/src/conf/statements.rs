@@ -2,6 +2,8 @@
 //!
 //! Comments, white space, the case of keys, the order of lines, and the include that has a line do not count. Neither
 //! does a value that a later one replaces.
+//!
+//! Apply asks which keys differ, so a change of those answers needs a feature level.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -92,6 +94,19 @@ impl Statements {
     pub fn differs_in(&self, newer: &Self, key: &str) -> bool {
         let setting = Setting { file: String::new(), subject: String::new(), key: key.to_ascii_lowercase() };
         self.value(&setting) != newer.value(&setting)
+    }
+
+    /// Whether a key of this partition differs in `newer`, on its own line or else on those of `DEFAULT`. `key` is in lower case.
+    pub fn differs_in_partition(&self, newer: &Self, name: &str, key: &str) -> bool {
+        let keys = if matches!(key, "shared" | "oversubscribe") { vec!["oversubscribe", "shared"] } else { vec![key] };
+        let value = |version: &Self, key: &str| {
+            let of = |name: &str| {
+                let subject = pair("PartitionName", name);
+                version.value(&Setting { file: String::new(), subject, key: key.to_owned() }).map(<[String]>::to_vec)
+            };
+            [name, "DEFAULT", "default"].into_iter().find_map(of)
+        };
+        keys.into_iter().any(|key| value(self, key) != value(newer, key))
     }
 
     pub(super) fn value(&self, setting: &Setting) -> Option<&[String]> {

@@ -54,6 +54,20 @@ pub fn same_files(hosts: Vec<HostConfig>, fingerprints: &BTreeMap<String, u64>) 
     hosts.into_iter().filter(is_same).map(|host| host.source).collect()
 }
 
+/// The error for files that bring no change to `version`, if one of these controllers has an edit that was not sent.
+pub fn unsent_edits(controllers: &[HostConfig], version: u64) -> Option<String> {
+    // A controller that lags takes the newest version for an edit.
+    let edited = controllers.iter().filter(|host| host.version >= version && !host.edited_files.is_empty());
+    let places: Vec<String> = edited.map(|host| format!("{} on {}", host.edited_files.join(", "), host.name)).collect();
+    if places.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "this host's files bring no change, but an edit is not in force: {}. Run this command there, or take the edit back",
+        places.join("; ")
+    ))
+}
+
 /// The names of the host's files that say something else than those with these `fingerprints`.
 pub fn differing<'a>(host: &'a HostConfig, fingerprints: &BTreeMap<String, u64>) -> Vec<&'a str> {
     let differs = host.fingerprints.iter().filter(|(name, hash)| fingerprints.get(*name) != Some(hash));

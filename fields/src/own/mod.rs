@@ -41,7 +41,7 @@ mod why_ended;
 pub use account_tree::AccountTree;
 pub use advice::{NextRun, advise};
 pub use audit::{AuditEntry, why_refused};
-pub use configuration::{ConfigVersion, HostFiles, differing, same_files};
+pub use configuration::{ConfigVersion, HostFiles, differing, same_files, unsent_edits};
 pub use efficiency::Efficiency;
 pub use fence::{FENCE_WHY_BYTES_MAX, Fence, Fences, fence_request};
 pub use holders::{Holder, WaitsFor, holders};

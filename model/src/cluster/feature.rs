@@ -196,6 +196,10 @@ features! {
     RunsAfterCancel = 13, "A job that is requeued after it has ended while it waited keeps the steps and the history of each run.";
     RestoreHolds = 13, "A forced recovery holds the waiting jobs. It and a restore also hold the jobs that a node has frozen or lost.";
     FenceCallers = 13, "A fence that fails at one controller is tried from the others.";
+    RestartKeepsChanges = 13, "The changed files of a controller that restarts reset only those changes of `scontrol` whose setting they change.";
+    FilterHistory = 13, "Saved submit filters push no other version out of the history of the configuration.";
+    LaunchPauses = 13, "A node that fails a launch and stays in service gets no job of that user for a while.";
+    StoppedRuns = 13, "A run that ends through `scancel --signal` with TERM or KILL does not restart.";
 }
 
 impl Feature {

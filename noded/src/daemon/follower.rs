@@ -226,6 +226,7 @@ impl ConfigFollower for Follower {
             error: own.errors().into_iter().next().unwrap_or_default(),
             version: progress.version,
             needs_restart: progress.needs_restart.iter().map(ToString::to_string).collect(),
+            edited_files: Vec::new(),
         }
     }
 }

@@ -1,25 +1,24 @@
 //! Puts this host's configuration files in force when they have changed (docs/adr/0085).
 //!
 //! ```text
-//! at the start ─► settings ──┐
-//!                            ├─► changed since the record? ─► request, as `muster config apply` sends it ─► leader
-//! twice a second ─► filter ──┘
+//! at the start ─► changed files ─► the rule of edits.rs ─┐
+//!                                                        ├─► request, as `muster config apply` sends it ─► leader
+//! at any time ──► a saved job_submit.lua ────────────────┘
 //! ```
-//!
-//! Files that have not changed on this host are never sent, whatever the version in force says.
 
-mod age;
+mod edits;
 mod filter;
 mod record;
 mod request;
-mod settings;
+mod restart;
 
 use std::path::PathBuf;
 use std::sync::Arc;
 
 use muster_proto::durable::ConfigFiles;
-use muster_raft_store::StoreKind;
 
+pub(crate) use self::filter::await_saved_filter;
+pub(crate) use self::record::edited_files;
 use self::request::Requester;
 use crate::context::ControllerContext;
 
@@ -27,15 +26,14 @@ use crate::context::ControllerContext;
 pub struct OwnFiles {
     /// The absolute path of slurm.conf.
     pub path: PathBuf,
-    /// What they said when the controller started. `None`: they had errors.
-    pub at_start: Option<ConfigFiles>,
+    /// What they said when the controller started. They may have errors.
+    pub at_start: ConfigFiles,
 }
 
 /// Runs for as long as the controller.
 pub(crate) async fn follow_own_files(controller: Arc<ControllerContext>, files: OwnFiles) {
-    let StoreKind::Disk(state_dir) = controller.settings.store.clone() else { return };
     // Until then the state directory has to stay empty, and there is no version to compare with.
     let member = controller.until_member().await;
     let requester = Requester { controller, member };
-    tokio::join!(settings::follow(&requester, &files, &state_dir), filter::follow(&requester, &files.path, &state_dir));
+    tokio::join!(restart::follow(&requester, &files), filter::follow(&requester, &files));
 }

@@ -1,75 +1,76 @@
-//! Remembers across restarts which files this host had, so that a change can be told from an old copy.
+//! Keeps the [`Record`] of this host's files in the state directory, with a line for each file.
 
 use std::fs::{self, File};
 use std::io::{self, Write};
-use std::os::unix::fs::MetadataExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
+use std::sync::Arc;
 use std::time::Duration;
 
 use muster_channel::outside::Lane;
-use sha2::{Digest, Sha256};
+use muster_model::config::InForce;
+use muster_proto::durable::ConfigFiles;
+use muster_raft_store::StoreKind;
 
-static RECORDS: Lane = Lane::new("StateSaveLocation", 2).hangs_after(SYNC_MAX);
-/// A disk that takes longer to store a record hangs.
+use super::edits::Record;
+use crate::config;
+use crate::context::ControllerContext;
+
+static OWN_FILES: Lane = Lane::new("slurm.conf", 1);
+/// It has one thread, so two changes of the record never overlap.
+static RECORD: Lane = Lane::new("StateSaveLocation", 1).hangs_after(SYNC_MAX);
+/// A disk that takes longer to store the record hangs.
 const SYNC_MAX: Duration = Duration::from_secs(30);
 
-/// A file in the state directory with one digest.
-pub(super) struct Record {
-    path: PathBuf,
-    digest: String,
+/// Reads this host's files, and records those that are as in force. Returns the paths of the edits that were not sent.
+/// It waits for as long as a file system hangs.
+pub(crate) async fn edited_files(controller: &ControllerContext, in_force: Arc<InForce>) -> Vec<String> {
+    let Some(path) = controller.own_files.path.get().cloned() else { return Vec::new() };
+    let target = path.display().to_string();
+    let read = OWN_FILES.call(target, Duration::MAX, move || config::read(&path).files).await;
+    let own: ConfigFiles = read.into_iter().flatten().collect();
+    let record = update(controller, &own, in_force.clone()).await;
+    record.edits(&own, &in_force.files).paths
 }
 
-impl Record {
-    /// A controller without a readable record cannot know whether its files are new, so it records `current` as old.
-    pub(super) async fn open(path: PathBuf, current: &str) -> Self {
-        let file = path.clone();
-        let stored = RECORDS.io(path.display(), Duration::MAX, move || fs::read_to_string(file)).await;
-        if let Ok(digest) = stored {
-            return Self { path, digest };
+/// Records the files of `own` that are as in force. Without a record, no file is known to be new, so all are recorded.
+pub(super) async fn update(controller: &ControllerContext, own: &ConfigFiles, in_force: Arc<InForce>) -> Record {
+    let StoreKind::Disk(directory) = &controller.settings.store else { return Record::of(own) };
+    if own.files.is_empty() {
+        return Record::default();
+    }
+    let (path, files) = (directory.join("seen-files"), own.clone());
+    let target = path.display().to_string();
+    let work = move || {
+        let stored = load(&path);
+        let mut record = stored.clone().unwrap_or_else(|| Record::of(&files));
+        record.follow(&files, &in_force.files);
+        if stored.as_ref() != Some(&record)
+            && let Err(why) = store(&path, &record)
+        {
+            tracing::warn!(%why, "cannot write {}: the next start may miss a change of the files", path.display());
         }
-        let record = Self { path, digest: current.to_owned() };
-        record.store().await;
         record
-    }
-
-    pub(super) fn has(&self, digest: &str) -> bool {
-        self.digest == digest
-    }
-
-    pub(super) async fn set(&mut self, digest: &str) {
-        if !self.has(digest) {
-            digest.clone_into(&mut self.digest);
-            self.store().await;
-        }
-    }
-
-    async fn store(&self) {
-        let (path, digest) = (self.path.clone(), self.digest.clone());
-        if let Err(why) = RECORDS.io(self.path.display(), SYNC_MAX, move || replace(&path, &digest)).await {
-            tracing::warn!(%why, "cannot write {}: the next start may miss a change of the files", self.path.display());
-        }
-    }
+    };
+    RECORD.call(target, Duration::MAX, work).await.unwrap_or_else(|_| Record::of(own))
 }
 
-pub(super) fn digest_of(text: &str) -> String {
-    hex::encode(Sha256::digest(text))
-}
-
-/// When the file, or the link that leads to it, last changed on this host. Unlike the time of modification, `cp -a` and
-/// rsync do not carry this one over. Returns 0 if the file is missing.
-///
-/// Blocks: it asks the file system.
-pub(super) fn written_ms(path: &Path) -> u64 {
-    let both = [fs::metadata(path), fs::symlink_metadata(path)].into_iter().flatten();
-    let newest = both.map(|it| it.ctime() * 1_000 + it.ctime_nsec() / 1_000_000).max();
-    newest.and_then(|ms| ms.try_into().ok()).unwrap_or(0)
+/// Blocks: it reads the file.
+fn load(path: &Path) -> Option<Record> {
+    let mut record = Record::default();
+    for line in fs::read_to_string(path).ok()?.lines() {
+        let (digest, file) = line.split_once(' ')?;
+        record.0.insert(file.to_owned(), digest.to_owned());
+    }
+    if record.0.is_empty() { None } else { Some(record) }
 }
 
 /// Blocks: it writes the file.
-fn replace(path: &Path, digest: &str) -> io::Result<()> {
+fn store(path: &Path, record: &Record) -> io::Result<()> {
     let fresh = path.with_extension("new");
     let mut file = File::create(&fresh)?;
-    file.write_all(digest.as_bytes())?;
+    for (name, digest) in &record.0 {
+        writeln!(file, "{digest} {name}")?;
+    }
     file.sync_all()?;
     fs::rename(fresh, path)
 }

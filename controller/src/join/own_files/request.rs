@@ -6,15 +6,17 @@ use std::time::Duration;
 use futures::future::join_all;
 use muster_channel::{CallError, Client, ClientOptions};
 use muster_dialect::errno::SlurmError;
+use muster_model::cluster::Feature;
 use muster_model::config::InForce;
 use muster_proto::durable::ConfigRow;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{Failure, HostConfig, ListHostConfigs, Reconfigure, reply};
 use tokio::time::sleep;
 
+use super::edits::Obstacle;
 use crate::context::{ControllerContext, ReplicaContext};
 
-/// Between two looks at a file. It counts as completely written when two looks agree.
+/// Between two looks at a file. Unless a submit waits, it counts as completely written when two looks agree.
 pub(super) const LOOK_EVERY: Duration = Duration::from_millis(500);
 /// The leader may load scripts and ask other controllers before it answers.
 const ONE_TRY: Duration = Duration::from_secs(20);
@@ -27,11 +29,12 @@ pub(super) struct Requester {
     pub(super) member: Arc<ReplicaContext>,
 }
 
-/// Why a request has made no version.
-pub(super) enum NotApplied {
+/// What has become of a request that was not refused.
+#[derive(PartialEq, Eq)]
+pub(super) enum Sent {
+    Done,
     /// No leader has answered, or another version has come in between.
     TryAgain,
-    Refused(Failure),
 }
 
 impl Requester {
@@ -52,36 +55,42 @@ impl Requester {
         self.member.local.read(|cluster| cluster.configs.iter().cloned().collect())
     }
 
-    pub(super) async fn send(&self, request: Reconfigure) -> Result<(), NotApplied> {
-        let (base_version, source) = (request.base_version, request.source.clone());
+    /// Without `feature`, a new version resets the changes made with `scontrol update`.
+    pub(super) fn check_changes_stay(&self, feature: Feature) -> Result<(), Obstacle> {
+        let lost = self.member.local.read(|it| if it.has(feature) { Vec::new() } else { it.runtime_changes() });
+        lost.into_iter().next().map_or(Ok(()), |change| Err(Obstacle::WouldReset(change)))
+    }
+
+    pub(super) async fn send(&self, request: Reconfigure) -> Result<Sent, Obstacle> {
+        let (base_version, why) = (request.base_version, request.why.clone());
         match self.client().call(Body::Reconfigure(request)).await {
             Ok(reply::Body::Done(done)) => {
-                tracing::info!(version = done.version, "{source} has changed, and is in force now");
+                tracing::info!(version = done.version, "a new version is in force: {why}");
                 for note in done.message.lines() {
                     tracing::warn!("{note}");
                 }
-                Ok(())
+                Ok(Sent::Done)
             }
             Err(CallError::Refused(failure)) if !failure.retry && self.in_force().await.version == base_version => {
-                Err(NotApplied::Refused(failure))
+                Err(Obstacle::Refused(cause_of(&failure)))
             }
-            Ok(_) | Err(_) => Err(NotApplied::TryAgain),
+            Ok(_) | Err(_) => {
+                sleep(LOOK_EVERY).await;
+                Ok(Sent::TryAgain)
+            }
         }
     }
 
-    /// What the controllers and nodes that answer say about their own files.
-    pub(super) async fn host_configs(&self) -> Vec<HostConfig> {
-        let client = self.client();
-        let question = |nodes| Body::ListHostConfigs(ListHostConfigs { nodes });
-        let mut answers = join_all(client.controllers().iter().map(|at| client.call_one(at, question(false)))).await;
-        answers.push(client.call(question(true)).await);
-        let mut hosts = Vec::new();
-        for answer in answers {
-            if let Ok(reply::Body::HostConfigs(list)) = answer {
-                hosts.extend(list.hosts);
+    /// What each controller says about its own files. `None`: it has not answered.
+    pub(super) async fn files_of_controllers(&self) -> Vec<Option<HostConfig>> {
+        let client = &self.client();
+        let ask = |address: String| async move {
+            match client.call_one(&address, Body::ListHostConfigs(ListHostConfigs { nodes: false })).await {
+                Ok(reply::Body::HostConfigs(list)) => list.hosts.into_iter().next(),
+                _ => None,
             }
-        }
-        hosts
+        };
+        join_all(client.controllers().iter().cloned().map(ask)).await
     }
 
     fn client(&self) -> Client {
@@ -104,7 +113,7 @@ impl Requester {
 }
 
 /// The cause of a refusal, in one line.
-pub(super) fn cause_of(failure: &Failure) -> String {
+fn cause_of(failure: &Failure) -> String {
     if failure.message.is_empty() {
         return SlurmError::new(failure.error).text();
     }

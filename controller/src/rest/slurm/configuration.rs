@@ -9,7 +9,7 @@ use muster_channel::Home;
 use muster_channel::outside::Lane;
 use muster_dialect::conf::fingerprints;
 use muster_dialect::errno;
-use muster_fields::own::same_files;
+use muster_fields::own::{same_files, unsent_edits};
 use muster_fields::{Problem, json};
 use muster_model::config::InForce;
 use muster_proto::wire::reply::Body as Reply;
@@ -67,14 +67,21 @@ async fn with_own_files(call: &mut RestCall) -> Result<Reconfigure, Problem> {
         OWN_FILES.call("this host's configuration", READ_MAX, move || with_sisters(&read_files()?, &stored)).await;
     let files = files.unwrap_or_else(|why| Err(why.to_string()));
     let files = files.map_err(|errors| Problem::new(errno::SLURM_ERROR, FAILED, errors))?;
-    if Path::new(files.root()) == Home::of_host().conf_copy() {
+    let is_copy = Path::new(files.root()) == Home::of_host().conf_copy();
+    let (controllers, own) = (host_configs(call).await, fingerprints(files.iter()));
+    if (is_copy || own == fingerprints(base.files.iter()))
+        && let Some(why) = unsent_edits(&controllers, base.version)
+    {
+        return Err(Problem::new(errno::SLURM_ERROR, FAILED, why));
+    }
+    if is_copy {
         call.warnings
             .add("This controller has no files of its own, so the version in force stays".to_owned(), "reconfigure");
         return Ok(Reconfigure { files: Some(base.files.clone()), ..request });
     }
     // The cluster knows files by their host and their path.
     call.host = nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned();
-    let same_files = same_files(host_configs(call).await, &fingerprints(files.iter()));
+    let same_files = same_files(controllers, &own);
     Ok(Reconfigure { source: files.root().to_owned(), files: Some(files), same_files, ..request })
 }
 

@@ -10,6 +10,7 @@ mod audit;
 mod blobs;
 mod buffers;
 mod cancel_conditions;
+mod changed_files;
 mod choices;
 mod core_rules;
 mod cost;

@@ -62,8 +62,9 @@ impl Cluster {
         }
         let files = command.files.clone().unwrap_or_default();
         // Before the base is compared: many hosts may send the same files at once.
-        if self.config().is_some_and(|in_force| in_force.files == files) {
-            self.reset_unless_only_filter(command);
+        let before = self.config().cloned();
+        if before.as_ref().is_some_and(|in_force| in_force.files == files) {
+            self.reset_changes(command, before.as_deref());
             return Ok(Answer { version: current, ..done() });
         }
         if command.base_version != 0 && command.base_version != current {
@@ -81,14 +82,18 @@ impl Cluster {
         }
         let in_force = self.carry_dynamic_nodes(in_force)?;
         self.put_in_force(in_force, origin, command);
-        self.reset_unless_only_filter(command);
+        self.reset_changes(command, before.as_deref());
         Ok(Answer { version: current + 1, ..done() })
     }
 
     /// Resets the changes made with `scontrol`, unless the command only replaces `job_submit.lua`. Slurm keeps them then too.
-    fn reset_unless_only_filter(&mut self, command: &ApplyConfig) {
-        if !self.replaces_only_filter(command) {
-            self.on_reconfigure();
+    fn reset_changes(&mut self, command: &ApplyConfig, before: Option<&InForce>) {
+        match before {
+            Some(before) if command.keeps_changes && self.has(Feature::RestartKeepsChanges) => {
+                self.reset_changed_settings(before);
+            }
+            _ if self.replaces_only_filter(command) => {}
+            _ => self.on_reconfigure(),
         }
     }
 
@@ -153,10 +158,7 @@ impl Cluster {
             why: command.why.clone(),
         };
         self.configs.put(version, row, &mut self.changed);
-        while self.configs.len() > CONFIG_VERSIONS_MAX {
-            let Some(oldest) = self.configs.first_key() else { break };
-            self.configs.remove(&oldest, &mut self.changed);
-        }
+        self.forget_old_versions(is_only_filter(&command.source));
         self.meta.config_version = version;
         let counted = self.settings().is_some_and(|settings| settings.accounting);
         let counts = in_force.settings.accounting;
@@ -170,6 +172,16 @@ impl Cluster {
         }
         self.events.push(Event::ConfigChanged { version });
         self.events.push(Event::ScheduleAgain);
+    }
+
+    /// Saved filters and the other versions are counted apart, because a script may be generated every few minutes.
+    fn forget_old_versions(&mut self, of_filters: bool) {
+        let counts_apart = self.has(Feature::FilterHistory);
+        let of_kind = self.configs.iter().filter(|row| !counts_apart || is_only_filter(&row.source) == of_filters);
+        let versions: Vec<u64> = of_kind.map(|row| row.version).collect();
+        for version in versions.iter().rev().skip(CONFIG_VERSIONS_MAX) {
+            self.configs.remove(version, &mut self.changed);
+        }
     }
 }
 

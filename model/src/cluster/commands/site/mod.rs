@@ -2,6 +2,7 @@
 
 mod authority;
 mod automation;
+mod changed_settings;
 pub(crate) mod configure;
 pub(crate) mod generation;
 mod join_tokens;

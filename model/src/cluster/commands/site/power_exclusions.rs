@@ -39,8 +39,17 @@ impl Cluster {
     pub(super) fn reset_power_exclusions(&mut self) {
         let flags = self.config().and_then(|config| config.conf.setting("ReconfigFlags")).map(ToString::to_string);
         let keeps = flags.is_some_and(|flags| flags.contains("KeepPowerSaveSettings"));
-        let keys = self.meta.power_exclusions.clone();
-        if !keys.is_empty() && (!keeps || self.set_power_exclusions(keys).is_err()) {
+        self.keep_power_exclusions(|_| keeps);
+    }
+
+    /// None stays if those that are kept do not fit the configuration in force.
+    pub(super) fn keep_power_exclusions(&mut self, keeps: impl Fn(&str) -> bool) {
+        let mut keys = self.meta.power_exclusions.clone();
+        if keys.is_empty() {
+            return;
+        }
+        keys.retain(|key, _| keeps(key));
+        if keys.is_empty() || self.set_power_exclusions(keys).is_err() {
             self.set_power_exclusions(BTreeMap::new()).ok();
         }
     }

@@ -108,6 +108,11 @@ impl Cluster {
         let rows =
             self.partitions.changes().map(|row| (row, reset(row))).filter(|(row, new)| new.as_ref() != Some(row));
         let rows: Vec<(String, Option<PartitionRow>)> = rows.map(|(row, new)| (row.name.clone(), new)).collect();
+        self.replace_partition_changes(rows);
+    }
+
+    /// `None`: nothing is changed in the partition of that name any more.
+    pub(super) fn replace_partition_changes(&mut self, rows: Vec<(String, Option<PartitionRow>)>) {
         if rows.is_empty() {
             return;
         }
