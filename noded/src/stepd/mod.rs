@@ -22,6 +22,7 @@
 mod connection;
 mod cpu_frequency;
 mod debugger;
+mod descriptors;
 mod ending;
 mod epilog;
 mod freeze;
@@ -30,6 +31,7 @@ mod idle;
 mod launch;
 mod lease;
 mod memory;
+mod messages;
 mod mpi;
 mod narration;
 mod notices;

@@ -63,7 +63,8 @@ impl Progress {
         let members = state.members().collect();
         let paths = self.paths(state);
         let is_batch = state.is_batch;
-        match proc_files::bounded(move || (Writers::read(members, is_batch), last_change(&paths))) {
+        let peers = self.seen.borrow().writers.peers.clone();
+        match proc_files::bounded(move || (Writers::read(members, is_batch, &peers), last_change(&paths))) {
             Some((writers, touched)) => self.compare(state, writers, touched),
             // What cannot be measured is no hang.
             None => self.active_at.set(now),
@@ -72,7 +73,7 @@ impl Progress {
         Quiet { since_activity_ms: ms_since(self.active_at.get()), since_progress_ms: ms_since(self.progress_at.get()) }
     }
 
-    fn compare(&self, state: &StepState, writers: Writers, touched: Option<(i64, i64)>) {
+    fn compare(&self, state: &StepState, mut writers: Writers, touched: Option<(i64, i64)>) {
         let mut seen = self.seen.borrow_mut();
         let touched = touched.or(seen.touched);
         let touches = seen.touches + u64::from(touched != seen.touched);
@@ -80,7 +81,8 @@ impl Progress {
         let has_later_program = writers.newest_start_ms >= before_touch_ms;
         let frames = state.outbox.last_seq();
         let has_signalled = touched != seen.touched || frames != seen.frames || self.is_stopped.get();
-        match if has_signalled { Sign::Progress } else { writers.sign_since(&seen.writers) } {
+        let sign = writers.sign_since(&seen.writers);
+        match if has_signalled { Sign::Progress } else { sign } {
             Sign::Progress => self.restart(),
             // A program that touches the progress file again and again has said what counts.
             Sign::Unclear | Sign::OtherFiles if touches < 2 => self.active_at.set(Instant::now()),

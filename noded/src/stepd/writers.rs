@@ -2,8 +2,9 @@
 //!
 //! | a process writes | it is |
 //! |---|---|
+//! | only [messages](super::messages) to the job's own processes | nothing |
 //! | to standard output or standard error, wherever these lead | progress |
-//! | only to other files, or cannot be measured | unclear |
+//! | only to other files or hosts, or cannot be measured | unclear |
 //! | in the background of a script | progress if the background computes, and otherwise unclear |
 //! | there, while a later srun runs and the background is nearly idle | a monitor |
 //! | and has the name of a known monitor | a monitor |
@@ -13,9 +14,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use nix::libc;
 
+use super::descriptors::Descriptors;
+use super::messages::{Peers, Traffic};
 use crate::containment::proc_files::{link, text};
 use crate::containment::process::{self, Process};
 use crate::host::since_boot_ms;
@@ -34,7 +38,7 @@ const TICK_MS: u64 = 10;
 pub(super) enum Sign {
     None,
     Unclear,
-    /// A process in the foreground has written, but only to other files. That is unclear too.
+    /// A process in the foreground has written, but only to other files or hosts. That is unclear too.
     OtherFiles,
     Progress,
 }
@@ -53,18 +57,21 @@ pub(super) struct Writers {
     background_cpu_ms: u64,
     /// The job's program runs in a step of its own.
     has_srun: bool,
+    pub(super) peers: Arc<Peers>,
 }
 
 struct Writer {
-    /// Bytes that the process and its reaped children have written to any descriptor. `None`: they cannot be read.
-    written: Option<u64>,
+    /// `None`: its counters cannot be read.
+    traffic: Option<Traffic>,
+    /// What its standard input and output are, as `/proc` names them.
+    streams: [PathBuf; 2],
     is_background: bool,
-    /// Its standard output is a pipe or a device that the supervisor does not read, so only `written` shows it.
+    /// Its standard output is a pipe or a device that the supervisor does not read, so only `traffic` shows it.
     has_hidden_output: bool,
 }
 
 impl Writers {
-    pub(super) fn read(mut members: Vec<Process>, is_batch: bool) -> Self {
+    pub(super) fn read(mut members: Vec<Process>, is_batch: bool, known_peers: &Peers) -> Self {
         members.retain(|member| !member.is_zombie());
         // Parents come before their children.
         members.sort_by_key(|member| (member.started, member.pid));
@@ -80,14 +87,23 @@ impl Writers {
             }
             all.add(member, &own_pipes);
         }
+        // After all counters, so that each message which they have is seen on its connection.
+        let mut open = Vec::new();
+        for (pid, writer) in &mut all.processes {
+            if let Some(traffic) = &mut writer.traffic {
+                traffic.open = Descriptors::read(*pid);
+                open.push((*pid, &traffic.open));
+            }
+        }
+        all.peers = Arc::new(Peers::find(&open, known_peers));
         all
     }
 
     fn add(&mut self, member: &Process, own_pipes: &BTreeSet<PathBuf>) {
-        let number = |file: &str, key: &str| -> Option<u64> {
-            text(member.pid, file).ok()?.lines().find_map(|line| line.strip_prefix(key)?.trim().parse().ok())
-        };
-        let written = number("io", "wchar:");
+        let traffic = text(member.pid, "io").ok().map(|io| {
+            let [written, read, stored] = ["wchar:", "rchar:", "write_bytes:"].map(|key| number(&io, key).unwrap_or(0));
+            Traffic { written, read, stored, ..Traffic::default() }
+        });
         // Fails if the process has ended or is in exec, and then that is why the counter is missing.
         let Ok(stat) = text(member.pid, "stat") else { return };
         let is_inherited = self.processes.get(&member.parent).is_some_and(|parent| parent.is_background);
@@ -99,30 +115,45 @@ impl Writers {
             self.background_cpu_ms += (14..=17).map(|field| process::stat_field(&stat, field) * TICK_MS).sum::<u64>();
         } else {
             self.newest_start_ms = self.newest_start_ms.max(member.started.saturating_mul(TICK_MS));
-            let positions = [number("fdinfo/1", "pos:"), number("fdinfo/2", "pos:")];
+            let positions = ["fdinfo/1", "fdinfo/2"].map(|file| number(&text(member.pid, file).ok()?, "pos:"));
             self.positions.extend(positions.into_iter().flatten().filter(|position| *position != 0));
         }
         // Reading the link does not touch the file.
-        let output = link(member.pid, "fd/1").unwrap_or_default();
-        let has_hidden_output = (output.is_relative() || output.starts_with("/dev")) && !own_pipes.contains(&output);
-        self.processes.insert(member.pid, Writer { written, is_background, has_hidden_output });
+        let streams = ["fd/0", "fd/1"].map(|file| link(member.pid, file).unwrap_or_default());
+        let output = &streams[1];
+        let has_hidden_output = (output.is_relative() || output.starts_with("/dev")) && !own_pipes.contains(output);
+        self.processes.insert(member.pid, Writer { traffic, streams, is_background, has_hidden_output });
     }
 
-    pub(super) fn sign_since(&self, before: &Self) -> Sign {
-        if !self.positions.is_subset(&before.positions) {
-            return Sign::Progress;
-        }
+    pub(super) fn sign_since(&mut self, before: &Self) -> Sign {
         let cpu_ms = self.background_cpu_ms.saturating_sub(before.background_cpu_ms);
-        let is_busy = cpu_ms * BUSY_PART > self.at_ms.saturating_sub(before.at_ms);
-        let mut strongest = Sign::None;
+        let of_background = self.sign_of_background(cpu_ms * BUSY_PART > self.at_ms.saturating_sub(before.at_ms));
+        let new = Traffic::default();
+        let traffic_before = |pid: &i32| before.processes.get(pid).and_then(|it| it.traffic.as_ref()).unwrap_or(&new);
+        // What a filter such as tee or grep has read is output, and no message.
+        let (mut step_read, mut filtered) = (0, Vec::new());
         for (pid, writer) in &self.processes {
-            let written_before = before.processes.get(pid).and_then(|known| known.written).unwrap_or(0);
-            let sign = match writer.written {
+            let Some(traffic) = &writer.traffic else { continue };
+            let read = traffic.read.saturating_sub(traffic_before(pid).read);
+            if traffic.open.has_channel {
+                step_read += read;
+            } else if read != 0 && writer.streams[0].is_relative() {
+                filtered.push(writer.streams[0].clone());
+            }
+        }
+        let mut strongest = if self.positions.is_subset(&before.positions) { Sign::None } else { Sign::Progress };
+        for (pid, writer) in &mut self.processes {
+            let shows_life = writer.traffic.as_mut().map(|traffic| {
+                let has_output =
+                    traffic.written != traffic_before(pid).written && filtered.contains(&writer.streams[1]);
+                traffic.shows_life(traffic_before(pid), &self.peers, step_read) || has_output
+            });
+            let sign = match shows_life {
                 None => Sign::Unclear,
-                Some(written) if written == written_before => Sign::None,
-                Some(_) if writer.is_background => self.sign_of_background(is_busy),
-                Some(_) if writer.has_hidden_output => Sign::Progress,
-                Some(_) => Sign::OtherFiles,
+                Some(false) => Sign::None,
+                Some(true) if writer.is_background => of_background,
+                Some(true) if writer.has_hidden_output => Sign::Progress,
+                Some(true) => Sign::OtherFiles,
             };
             strongest = strongest.max(sign);
         }
@@ -136,6 +167,10 @@ impl Writers {
             (true, true) | (false, false) => Sign::Unclear,
         }
     }
+}
+
+fn number(lines: &str, key: &str) -> Option<u64> {
+    lines.lines().find_map(|line| line.strip_prefix(key)?.trim().parse().ok())
 }
 
 /// The pipes through which this supervisor reads the output of its tasks, as `/proc` names them.

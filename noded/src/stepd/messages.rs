@@ -1,0 +1,86 @@
+//! Messages among a job's own processes are no sign of life: a launcher such as torchrun keeps answering its agents while the
+//! ranks hang.
+//!
+//! Linux counts all bytes that a process writes, and does not say where they go. So bytes count as messages only as far as they
+//! are seen again: on a connection within the job, or as bytes that the step has read.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::descriptors::{Connection, Descriptors};
+
+/// More bytes between two readings are data, which could hide the write of a checkpoint.
+const MESSAGE_BYTES_MAX: u64 = 1 << 20;
+/// Another host may be a node of the job. If only send(2) was used, fewer bytes between two readings may be its heartbeats.
+const UPLOAD_BYTES_MIN: u64 = 16 << 10;
+
+/// The counters of one process, from its start.
+#[derive(Default)]
+pub(super) struct Traffic {
+    /// Bytes that it and its reaped children have passed to write(2). Linux does not count send(2).
+    pub(super) written: u64,
+    pub(super) read: u64,
+    /// Bytes that it has written to files. Some file systems, such as tmpfs, do not count them.
+    pub(super) stored: u64,
+    pub(super) open: Descriptors,
+    /// Bytes of messages in the last interval that `written` lacked. The counters are not read at one instant.
+    pub(super) credit: u64,
+}
+
+/// Whether each connection of a step leads to a process of its job.
+#[derive(Default)]
+pub(super) struct Peers(BTreeMap<Connection, bool>);
+
+impl Peers {
+    /// `processes`: those of the step, by pid. Other steps are searched only for a connection that is new.
+    pub(super) fn find(processes: &[(i32, &Descriptors)], before: &Self) -> Self {
+        let own_ends = |all: &mut dyn Iterator<Item = &Descriptors>| {
+            let mut ends = BTreeSet::new();
+            ends.extend(all.flat_map(|open| open.sent.keys()).map(|it| Connection { own: it.peer, peer: it.own }));
+            ends
+        };
+        let within_step = own_ends(&mut processes.iter().map(|(_, open)| *open));
+        let mut within_job = None;
+        let mut peers = Self::default();
+        for (pid, open) in processes {
+            for connection in open.sent.keys() {
+                let is_accepted = !is_local(connection) && open.listening_ports.contains(&connection.own.port());
+                let search = || {
+                    within_job
+                        .get_or_insert_with(|| own_ends(&mut Descriptors::of_job(*pid).iter()))
+                        .contains(connection)
+                };
+                let is_own = is_accepted
+                    || within_step.contains(connection)
+                    || before.0.get(connection).copied().unwrap_or_else(search);
+                peers.0.insert(*connection, is_own);
+            }
+        }
+        peers
+    }
+}
+
+impl Traffic {
+    /// Whether the process has written more than messages since `before`. `step_read`: the bytes that the step has read meanwhile.
+    pub(super) fn shows_life(&mut self, before: &Self, peers: &Peers, step_read: u64) -> bool {
+        let written = self.written.saturating_sub(before.written);
+        let mut messages = if self.open.has_channel { step_read } else { 0 };
+        for (connection, sent) in &self.open.sent {
+            let bytes = sent.saturating_sub(before.open.sent.get(connection).copied().unwrap_or(0));
+            if peers.0.get(connection) == Some(&true) {
+                messages += bytes;
+            } else if bytes >= UPLOAD_BYTES_MIN || (bytes != 0 && (written != 0 || is_local(connection))) {
+                return true;
+            }
+        }
+        if messages > MESSAGE_BYTES_MAX {
+            return written != 0;
+        }
+        self.credit = messages.saturating_sub(written);
+        let has_stored = self.stored != before.stored || !self.open.positions.is_subset(&before.open.positions);
+        written != 0 && (has_stored || written > messages + before.credit)
+    }
+}
+
+fn is_local(connection: &Connection) -> bool {
+    connection.peer.ip().is_loopback() || connection.peer.ip() == connection.own.ip()
+}
