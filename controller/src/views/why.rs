@@ -13,7 +13,7 @@ use muster_proto::durable::{JobTarget, NodePhase, UpdateJob};
 use muster_proto::wire::{JobChange, JobWhy};
 use tokio::task::JoinSet;
 
-use super::why_interrupted::interruptions;
+use super::why_interrupted::{interruptions, paused_nodes};
 use super::why_limit::limit_text;
 use super::why_own::{own_cause, partition_text};
 use super::why_privacy::Privacy;
@@ -109,13 +109,18 @@ fn of_resources(
     privacy: &Privacy,
     mentions: &mut Mentions,
 ) -> Vec<String> {
-    let named = why.watts.as_ref().map(super::power::shortfall_text).or_else(|| obstacle(job, mentions));
     let now_ms = member.now_ms();
+    let paused = member.local.read(|cluster| paused_nodes(cluster, job, now_ms));
+    if paused.is_some() && job.reason() == Reason::ReqNodeNotAvail {
+        return Vec::from_iter(paused);
+    }
+    let named = why.watts.as_ref().map(super::power::shortfall_text).or_else(|| obstacle(job, mentions));
     let reserved = member.local.read(|cluster| reserved(cluster, job, now_ms, privacy, mentions));
     let is_busy = reserved.sentences.is_empty() || reserved.are_nodes_in_use;
     let general = is_busy.then(|| "The resources that it needs are in use, or kept for jobs before it.".to_owned());
     let mut sentences = reserved.sentences;
     sentences.extend(named.or(general));
+    sentences.extend(paused);
     sentences.extend(member.local.read(|cluster| of_topologies(cluster, job, privacy, mentions)));
     sentences
 }

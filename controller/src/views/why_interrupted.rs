@@ -5,8 +5,9 @@ use muster_dialect::state::Reason;
 use muster_fields::interruption::{cause, stories};
 use muster_fields::own::automation::why_held_back;
 use muster_model::cluster::{Cluster, Job, RestartStage, keeps_nodes_until_ms};
+use muster_proto::durable::{AutomaticRule, Decision};
 
-/// Empty for a job that was never interrupted.
+/// Empty for a job that no fault and no automatic rule concerns.
 pub(super) fn interruptions(cluster: &Cluster, job: &Job) -> Vec<String> {
     let mut sentences = stories(&job.row);
     if job.has_provisional_end() && !job.row.requeue_pending {
@@ -15,6 +16,7 @@ pub(super) fn interruptions(cluster: &Cluster, job: &Job) -> Vec<String> {
         );
     }
     sentences.extend(restart(cluster, job));
+    sentences.extend(left_alone(cluster, job));
     let avoided: Vec<&str> =
         job.avoided_nodes().iter().filter_map(|index| Some(cluster.nodes.get(*index)?.name())).collect();
     if !avoided.is_empty() {
@@ -30,6 +32,39 @@ pub(super) fn interruptions(cluster: &Cluster, job: &Job) -> Vec<String> {
         );
     }
     sentences
+}
+
+/// The nodes that a waiting job does not get, because a launch of its user has failed there.
+pub(super) fn paused_nodes(cluster: &Cluster, job: &Job, now_ms: u64) -> Option<String> {
+    let mut names = Vec::new();
+    let mut first_end_ms = u64::MAX;
+    for node in cluster.nodes.iter().filter(|node| node.is_usable()) {
+        let own = node.launch_pauses().iter().find(|pause| pause.uid == job.spec().identity.uid);
+        if let Some(pause) = own.filter(|pause| now_ms < pause.until_ms) {
+            names.push(node.name());
+            first_end_ms = first_end_ms.min(pause.until_ms);
+        }
+    }
+    if names.is_empty() {
+        return None;
+    }
+    let (nodes, minutes) = (hostlist::fold(&names), (first_end_ms - now_ms).div_ceil(60_000));
+    Some(format!("Its user's jobs have failed to start on {nodes}. The next try there is in {minutes} min."))
+}
+
+/// Why `--hang-timeout` has not ended the present run.
+fn left_alone(cluster: &Cluster, job: &Job) -> Option<String> {
+    let attempt = job.running_attempt()?;
+    let is_about_run = |decision: &&Decision| {
+        let Decision { suspicion, at_ms, .. } = decision;
+        suspicion.rule() == AutomaticRule::Hang && suspicion.sluid == job.sluid() && *at_ms >= attempt.start_ms
+    };
+    let why = match cluster.automation().decisions.iter().rfind(is_about_run) {
+        Some(decision) => format!(", because {}", why_held_back(decision)?),
+        None if attempt.was_told_of_stall => ". Its output has the reason".to_owned(),
+        None => return None,
+    };
+    Some(format!("It has had a time without progress, and --hang-timeout has left it alone{why}."))
 }
 
 fn restart(cluster: &Cluster, job: &Job) -> Option<String> {

@@ -19,8 +19,11 @@ use crate::policy::{Readiness, has_user_nodes};
 use crate::resources::licenses::{FreeLicenses, Licenses, parse};
 use crate::sched::account_limits::AccountRules;
 use crate::sched::delay_boot::delays_boot;
+use crate::sched::never::Never;
+use crate::sched::paused_nodes::PausedNodes;
 use crate::sched::pending_reason::Shown;
 use crate::sched::pool::{Activity, Running, seconds};
+use crate::sched::queue::ClassQueue;
 use crate::sched::standing::{Standing, Waiting};
 
 /// A job that is being ended is expected to release its resources after this time, ms.
@@ -56,6 +59,7 @@ pub struct Update {
     jobs: BTreeMap<u64, Option<JobRecord>>,
     /// By index.
     nodes: BTreeMap<u32, Arc<Node>>,
+    paused: PausedNodes,
     licenses: FreeLicenses,
     accounts: AccountRules,
     priorities: Priorities,
@@ -88,6 +92,7 @@ impl Update {
             anew: None,
             jobs,
             nodes,
+            paused: PausedNodes::default(),
             licenses,
             accounts,
             priorities,
@@ -102,6 +107,7 @@ impl Update {
         update.anew = Some(cluster.inventory());
         cluster.jobs.active().for_each(|job| update.add(cluster, job));
         update.add_all_nodes(cluster);
+        update.paused = update.paused.followed(&update.nodes, update.now_ms);
         update
     }
 
@@ -194,6 +200,7 @@ impl Standing {
             || self.is_reservation_due(now_ms)
             || self.has_budget_ended(now_ms)
             || self.are_kept_nodes_due(now_ms)
+            || self.pool.paused.has_one_ended(now_ms)
     }
 
     fn has_budget_ended(&self, now_ms: u64) -> bool {
@@ -221,7 +228,37 @@ impl Standing {
             update.mark.again = Some(0);
         }
         update.read_again(cluster);
+        update.paused = self.pool.paused.followed(&update.nodes, now_ms);
+        if update.anew.is_none() {
+            for sluid in self.jobs_of(&self.pool.paused.changed_users(&update.paused)) {
+                update.add_sluid(cluster, sluid);
+            }
+        }
         update
+    }
+
+    /// The jobs of these users that are in the queue, or restart.
+    fn jobs_of(&self, users: &BTreeSet<u32>) -> Vec<u64> {
+        if users.is_empty() {
+            return Vec::new();
+        }
+        let classes = self.queue.classes.values().filter(|queue| users.contains(&queue.class.user));
+        let restarting = self.restarts.iter().filter(|(_, restart)| users.contains(&restart.class.user));
+        classes.flat_map(ClassQueue::sluids).chain(restarting.map(|(sluid, _)| *sluid)).collect()
+    }
+
+    /// The jobs of the users whose nodes change leave the queue. The same update brings them back.
+    fn put_paused(&mut self, paused: PausedNodes) {
+        let users = self.pool.paused.changed_users(&paused);
+        self.pool.paused = paused;
+        if users.is_empty() {
+            return;
+        }
+        for sluid in self.jobs_of(&users) {
+            self.put_waiting(sluid, None);
+        }
+        self.class_plans.clear();
+        (self.never, self.opened) = (Never::default(), true);
     }
 
     fn look_at(&self, update: &mut Update, cluster: &Cluster, changed: impl Iterator<Item = Changed>) {
@@ -253,6 +290,7 @@ impl Standing {
         self.pool.now = seconds(update.now_ms);
         self.opened |= self.accounts.follow(update.accounts);
         self.put_reservations(update.reservations);
+        self.put_paused(update.paused);
         self.opened |= self.known.contest.is_outdated(self.now_ms);
         self.planned_nodes.clear();
         self.refusals.planned.clear();

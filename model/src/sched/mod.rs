@@ -49,6 +49,7 @@ mod license_pool;
 mod limits;
 mod never;
 mod partition_cap;
+mod paused_nodes;
 mod pending_reason;
 mod plan_shares;
 mod pool;

@@ -65,6 +65,11 @@ impl Never {
 }
 
 fn why_never(pool: &Pool, prepared: &Prepared, partition: &InventoryPartition) -> PendingReason {
+    let mut paused = pool.paused.positions(prepared.class.user, &pool.inventory);
+    paused.retain(|position| partition.rules.nodes.contains(&pool.inventory.node(*position).index));
+    if !paused.is_empty() {
+        return PendingReason::unavailable(&pool.inventory.fold(paused));
+    }
     let request = &prepared.request;
     let all = idle::idle_candidates(request, &pool.inventory, partition, &prepared.capacities);
     if request.switches != 0 {

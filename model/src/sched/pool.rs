@@ -27,6 +27,7 @@ use crate::resources::{BitSet, GresKind, NodeFree, devices_in};
 use crate::sched::amounts::{Amounts, Counted};
 use crate::sched::availability::{Availability, Planned, Precedence};
 use crate::sched::license_pool::LicensePool;
+use crate::sched::paused_nodes::PausedNodes;
 use crate::sched::reserved::{ReservedNode, next_change};
 use crate::sched::timeline::{Time, Timeline};
 
@@ -269,6 +270,7 @@ pub(super) struct Pool {
     pub(super) powered: BTreeSet<u32>,
     /// Positions of the nodes that jobs get last.
     pub(super) avoided: BitSet,
+    pub(super) paused: PausedNodes,
     pub(super) now: Time,
     pub(super) due: BTreeSet<(Time, u32)>,
     /// Positions with planned starts.

@@ -44,7 +44,11 @@ impl Prepared {
         partition: &InventoryPartition,
     ) -> Result<Self, Denial> {
         let inventory = &pool.inventory;
-        let request = ResourceRequest::of_class(class, partition, inventory)?;
+        let mut request = ResourceRequest::of_class(class, partition, inventory)?;
+        let paused = pool.paused.positions(class.user, inventory);
+        if !paused.is_empty() {
+            request.excluded = joined(&request.excluded, &paused);
+        }
         let only = !request.required.is_empty() && request.required.len() as u32 >= request.max_nodes;
         let is_here = |position: &u32| partition.rules.nodes.contains(&inventory.node(*position).index);
         Ok(Self {
@@ -66,10 +70,6 @@ impl Prepared {
 
     /// The same job, which also needs the nodes at the positions `required`, and does not take those at `excluded` unless it names them.
     pub(super) fn with_nodes(&self, required: &[u32], excluded: &[u32]) -> Self {
-        let joined = |own: &[u32], more: &[u32]| {
-            let all: BTreeSet<u32> = own.iter().chain(more).copied().collect();
-            all.into_iter().collect()
-        };
         let excluded: Vec<u32> =
             excluded.iter().copied().filter(|position| !self.request.required.contains(position)).collect();
         let mut changed = self.clone();
@@ -169,4 +169,10 @@ impl Prepared {
         let is_plain = request.gres_per_job.is_none() && choice::takes_any_nodes(request, nodes);
         (is_plain && !prefers_some).then_some(nodes)
     }
+}
+
+/// The positions of both lists, in ascending order.
+fn joined(own: &[u32], more: &[u32]) -> Arc<[u32]> {
+    let all: BTreeSet<u32> = own.iter().chain(more).copied().collect();
+    all.into_iter().collect()
 }

@@ -95,6 +95,12 @@ pub(super) struct ClassQueue {
 }
 
 impl ClassQueue {
+    pub(super) fn sluids(&self) -> impl Iterator<Item = u64> {
+        self.jobs.iter().map(|rank| rank.sluid)
+    }
+}
+
+impl ClassQueue {
     fn place(&self, scope: &Scope) -> Option<&Place> {
         self.places.iter().find(|place| place.scope == *scope)
     }

@@ -32,7 +32,8 @@ impl Requests {
     ) -> Result<(Prepared, Demand), Denial> {
         let may_change = pool.inventory.may_change_features(class.user, &class.user_name);
         let key = (class.request.encode_to_vec(), scope.clone(), may_change);
-        if let Some((known, each)) = self.0.get(&key) {
+        let is_usual = pool.paused.positions(class.user, &pool.inventory).is_empty();
+        if is_usual && let Some((known, each)) = self.0.get(&key) {
             let prepared = known.for_class(class, partition);
             let demand = Demand::taking(*each, &prepared).ok_or(Denial::NodeConfig)?;
             return Ok((prepared, demand));
@@ -40,8 +41,8 @@ impl Requests {
         let prepared = Prepared::new(pool, class, scope, partition)?;
         let demand = Demand::of(&prepared, pool).ok_or(Denial::NodeConfig)?;
         // The nodes of a reservation change, and lists of nodes may be long.
-        if scope.reservation == 0 && class.request.required_nodes.is_empty() && class.request.excluded_nodes.is_empty()
-        {
+        let names_nodes = !class.request.required_nodes.is_empty() || !class.request.excluded_nodes.is_empty();
+        if is_usual && scope.reservation == 0 && !names_nodes {
             if self.0.len() == REQUESTS_MAX {
                 self.0.clear();
             }

@@ -8,7 +8,7 @@ use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::HEALTH_CHECK;
 
 impl Cluster {
-    /// If the node stays in service, a job that restarts avoids it. A job of another user can still drain it.
+    /// If the node stays in service, a job of another user can still drain it.
     pub(crate) fn drain_after_job(&mut self, index: u32, sluid: u64, kind: FaultKind, why: &str) {
         if !self.has(Feature::AutomaticActions) {
             return self.drain_by_itself(index, why);
@@ -26,6 +26,8 @@ impl Cluster {
         if (node.row.drain && !is_temporary) || self.permit(suspicion) {
             self.drain_by_itself(index, why);
             self.edit_node(index, |row| row.fault_record.get_or_insert_default().drain_cause = Some(cause));
+        } else if kind == FaultKind::Launch && self.has(Feature::LaunchPauses) {
+            self.pause_launches(index, cause.uid);
         } else {
             self.avoid_node(sluid, index);
         }

@@ -20,6 +20,7 @@ mod forced_requeue;
 mod heat;
 mod het;
 pub(crate) mod hold;
+mod launch_pause;
 mod mail_events;
 mod next_restart;
 pub(crate) mod node_loss;

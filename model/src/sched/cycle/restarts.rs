@@ -102,10 +102,11 @@ impl<'s> Cycle<'s> {
         if restart.until_ms <= self.now_ms {
             return Vec::new();
         }
+        let paused = self.pool.paused.positions(restart.class.user, &self.inventory);
         let mut parts = Vec::new();
         for part in &restart.allocation.nodes {
             let Some(position) = self.inventory.position_of(part.node) else { continue };
-            if self.pool.nodes[position as usize].usable {
+            if self.pool.nodes[position as usize].usable && !paused.contains(&position) {
                 let amounts = self.pool.counted.taken(part);
                 parts.push((
                     position,

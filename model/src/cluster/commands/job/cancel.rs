@@ -156,6 +156,10 @@ impl Cluster {
         if job.state() == JobState::Pending {
             return Err(errno::ESLURM_JOB_PENDING.into());
         }
+        if matches!(command.signal, SIGTERM | SIGKILL) && job.recovers() && self.has(Feature::StoppedRuns) {
+            let now_ms = self.now_ms();
+            self.edit_attempt(job.sluid(), |attempt| attempt.stop_signal_ms = now_ms);
+        }
         for step_id in job.steps_to_signal() {
             let is_batch = step_id == StepId::BATCH;
             let wanted = match () {

@@ -204,6 +204,7 @@ impl Cluster {
     pub(super) fn grant_wish(&mut self, index: u32, wish: Option<NodeUpdate>) {
         if wish == Some(NodeUpdate::Resume) {
             self.forget_heat(index);
+            self.end_launch_pauses(index);
         }
         self.note_wish_as_fault(index, wish);
         self.edit_node(index, |row| match wish {

@@ -118,6 +118,10 @@ impl Cluster {
             return Ok(done());
         }
         let unlaunched = (!is_ending(attempt) && !has_returned(attempt, report.node)).then(|| job.clone());
+        // Slurm would have drained a node that has failed for this user before, so the job is not held for it.
+        let (node, uid) = (self.nodes.get(report.node), job.spec().identity.uid);
+        let may_hold =
+            !report.prolog_failed || node.is_none_or(|it| it.last_launch_pause(uid, self.now_ms()).is_none());
         if report.prolog_failed {
             self.note_fault(report.node, FaultKind::Launch, "Prolog error");
             self.drain_after_job(report.node, report.sluid, FaultKind::Launch, "Prolog error");
@@ -128,7 +132,7 @@ impl Cluster {
                 self.end_after_failed_login(&job);
             } else {
                 let again = job.may_requeue() || (report.prolog_failed && self.requeues_after_prolog(&job));
-                self.end_unlaunched(&job, Some(report.node), 0, again, true);
+                self.end_unlaunched(&job, Some(report.node), 0, again, may_hold);
             }
         }
         if report.tombstone {

@@ -133,6 +133,7 @@ fn shift_node(row: &mut NodeRow, shift: Shift) {
     let power = row.power.iter_mut().flat_map(|it| [&mut it.suspended_ms, &mut it.resumed_ms, &mut it.awake_ms]);
     shift.apply(power);
     shift.apply(row.feature_state.iter_mut().map(|it| &mut it.since_ms));
+    shift.apply(row.fault_record.iter_mut().flat_map(|it| &mut it.launch_pauses).map(|it| &mut it.until_ms));
     shift.apply(row.resume_after.iter_mut().map(|it| &mut it.since_ms));
     [&mut row.reason_ms, &mut row.last_busy_ms, &mut row.registered_ms].into_iter().for_each(|ms| shift.apply([ms]));
 }
@@ -147,7 +148,7 @@ fn shift_row(row: &mut JobRow, keeps_eligible: bool, shift: Shift) {
             times.push(&mut it.epilog_until_ms);
         }
         times.extend([&mut it.placed_ms, &mut it.start_ms, &mut it.end_ms, &mut it.preempted_ms]);
-        times.extend([&mut it.suspended_since_ms, &mut it.resumed_ms, &mut it.resized_ms]);
+        times.extend([&mut it.suspended_since_ms, &mut it.resumed_ms, &mut it.resized_ms, &mut it.stop_signal_ms]);
         times.extend(it.nodes.iter_mut().map(|part| &mut part.since_ms));
     }
     shift.apply(times);

@@ -19,7 +19,7 @@ pub(super) struct DrainedNodes {
 }
 
 impl Cluster {
-    /// Whether the node has failed several launches, while another one could take the jobs.
+    /// Whether the node has failed several launches, while another one could take the jobs. Only level 12 asks this.
     pub(super) fn fails_one_launch_after_another(&self, name: &str, now_ms: u64) -> bool {
         let Some(node) = self.nodes.by_name(name) else { return false };
         let recent = node.faults().iter().rev().take_while(|fault| now_ms.saturating_sub(fault.at_ms) < COUNTED_MS);

@@ -15,6 +15,8 @@ use crate::cluster::tables::restart::is_fault_of_node;
 
 /// Wait statuses of tasks that were ended because another task had failed.
 const ENDED_BY_SRUN: [u32; 2] = [9, 15];
+/// A program may write a checkpoint after SIGTERM. If it ends later than this, it had gone on.
+const STOP_MS_MAX: u64 = 10 * 60 * 1_000;
 
 impl Cluster {
     /// The work of the live attempt is about to end. Returns how it ends in view of its nodes and its options.
@@ -22,6 +24,10 @@ impl Cluster {
         let Some(job) = self.jobs.get(sluid).cloned() else { return ending };
         let Some(attempt) = job.live_attempt() else { return ending };
         if !self.has(Feature::JobRecovery) || ending.is_unknown || job.is_external() {
+            return ending;
+        }
+        if self.was_stopped(attempt, ending) {
+            self.forget_interruption(sluid);
             return ending;
         }
         let resumes = job.spec().auto_resume && job.may_requeue();
@@ -48,6 +54,12 @@ impl Cluster {
         }
         let is_provisional = attempt.nodes.len() > 1 || job.is_het() || job.recovers();
         Ending { is_provisional, requeue: ending.requeue || (resumes && job.has_restarts_left()), ..ending }
+    }
+
+    /// Whether the script has ended through `scancel --signal` with TERM or KILL.
+    fn was_stopped(&self, attempt: &Attempt, ending: Ending) -> bool {
+        let since_signal_ms = self.now_ms().saturating_sub(attempt.stop_signal_ms);
+        ending.cause == EndCause::Exited && attempt.stop_signal_ms != 0 && since_signal_ms <= STOP_MS_MAX
     }
 
     fn bad_exit(&self, attempt: &Attempt, wait_status: u32) -> Interruption {

@@ -1,10 +1,10 @@
 //! P12: each rule holds still when it should, and acts otherwise.
 
-use muster_dialect::state::Reason;
+use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::set_automation::Change;
 use muster_proto::durable::{
-    AutomaticRule, EndHungJob, ExpireJobs, RecordNodeHealth, RecordRefused, RecordRestraint, Restraint, SetAutomation,
-    Suspicion, ThawAttempt, WarnSignal,
+    AutomaticRule, CancelJobs, EndHungJob, ExpireJobs, JobTarget, RecordNodeHealth, RecordRestraint, Restraint,
+    SetAutomation, Suspicion, ThawAttempt, WarnSignal,
 };
 
 use super::*;
@@ -20,7 +20,7 @@ fn newest_restraint(site: &Site) -> Restraint {
 }
 
 /// The script exits with 1, and the epilog fails on all nodes.
-fn fail_all_epilogs(site: &mut Site, sluid: u64) {
+pub(super) fn fail_all_epilogs(site: &mut Site, sluid: u64) {
     let nodes = site.nodes_of(sluid);
     site.scene.exit(sluid, nodes[0], BATCH, FAILED);
     for node in nodes {
@@ -127,20 +127,16 @@ fn one_job_or_user_drains_three_nodes_and_another_user_the_next() {
 }
 
 #[test]
-fn a_node_that_fails_one_launch_after_another_is_drained_beyond_the_bound_but_never_the_last_one() {
-    let mut site = Site::new("");
-    let wide = site.start(plain(3));
-    fail_all_epilogs(&mut site, wide);
-    let mut drained = Vec::new();
-    for _ in 0..6 {
-        let sluid = site.start(plain(1));
-        let node = site.nodes_of(sluid)[0];
-        let epoch = site.scene.cluster.nodes.get(node).unwrap().row.epoch;
-        let report = RecordRefused { sluid, attempt: 1, node, epoch, ..RecordRefused::default() };
-        site.scene.node(Body::RecordRefused(RecordRefused { prolog_failed: true, tombstone: true, ..report }));
-        drained.push(site.drained().len());
+fn a_run_that_ends_through_the_signal_of_scancel_does_not_restart_unless_it_had_gone_on() {
+    for (signal, later_ms, restarts) in [(15, 60_000, false), (9, 0, false), (10, 0, true), (15, 3_600_000, true)] {
+        let mut site = Site::new("");
+        let sluid = site.start(resuming(1));
+        let targets = vec![JobTarget { job_id: site.scene.job(sluid).row.job_id, ..JobTarget::default() }];
+        site.scene.client(ALICE, Body::CancelJobs(CancelJobs { targets, signal, full: true, ..Default::default() }));
+        site.scene.later(later_ms);
+        site.finish(sluid, FAILED);
+        assert_eq!(site.scene.job(sluid).state() != JobState::Failed, restarts, "signal {signal}");
     }
-    assert_eq!(drained, [3, 4, 4, 5, 5, 5]);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 mod automation;
 mod bad_nodes;
 mod kept_nodes;
+mod launch_pauses;
 mod patience;
 mod restarts;
 mod verdict;
