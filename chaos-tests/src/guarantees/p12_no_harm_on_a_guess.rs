@@ -3,13 +3,15 @@
 //! The outages of these runs are shorter than `SlurmdTimeout` and hit more than `MaxFences` nodes. So none of the
 //! exceptions of P12 applies, and a run may end early only if one of its nodes has lost its power.
 
+use std::collections::BTreeMap;
+
 use muster_dialect::step::StepId;
 
 use crate::oracle::Seen;
 
 pub(super) fn check(seen: &Seen) -> Vec<String> {
     let truth = &seen.outages;
-    let mut found = Vec::new();
+    let mut found = costs_of_restraints(seen);
     if truth.healthy_jobs.is_empty() {
         return found;
     }
@@ -26,6 +28,19 @@ pub(super) fn check(seen: &Seen) -> Vec<String> {
         found.push(format!("a healthy node was switched off: {node} at {at_ms} ms"));
     }
     found
+}
+
+/// Holding back costs no more jobs than acting. A run is shorter than the pause after which a node is tried again.
+fn costs_of_restraints(seen: &Seen) -> Vec<String> {
+    let mut costs = BTreeMap::<Option<&str>, u32>::new();
+    for restraint in seen.training.failed_launches.values() {
+        *costs.entry(*restraint).or_default() += 1;
+    }
+    let plain = costs.remove(&None).unwrap_or(0);
+    let line = |(word, jobs): (Option<&str>, u32)| {
+        format!("a restraint has cost jobs: {jobs} for {}, beside {plain} with Slurm's rule", word.unwrap_or_default())
+    };
+    costs.into_iter().map(line).collect()
 }
 
 #[cfg(test)]

@@ -22,4 +22,7 @@ pub struct TrainingSeen {
     pub owners: BTreeMap<u64, u32>,
     /// Nodes that the cluster has drained because jobs failed there.
     pub drained: BTreeSet<String>,
+    /// By sluid and attempt: the restraint that had kept the node of a failed launch in service before it was placed.
+    /// `None`: Slurm's rule, which drains a node at its first failure, costs this launch too.
+    pub failed_launches: BTreeMap<(u64, u32), Option<&'static str>>,
 }

@@ -26,6 +26,7 @@ impl What {
             | What::SilentNode(node)
             | What::LoseGpu(node)
             | What::BreakNode(node)
+            | What::BreakProlog(node)
             | What::IsolateLeaderWith(node)
             | What::Rejoin(node) => Some(node),
             _ => None,

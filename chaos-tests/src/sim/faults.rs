@@ -120,6 +120,8 @@ pub(crate) enum What {
     LoseGpu(usize),
     /// Every job fails at once on this node, for good.
     BreakNode(usize),
+    /// The prolog of this node fails from now on.
+    BreakProlog(usize),
     /// The script of the job that recovers makes no more progress.
     HangScript,
     /// That script exits with 1, as it does when its ranks have lost one of theirs.
@@ -181,6 +183,7 @@ impl What {
             What::SilentNode(_) => "silent nodes",
             What::LoseGpu(_) => "lost GPUs",
             What::BreakNode(_) => "nodes that fail every job",
+            What::BreakProlog(_) => "nodes whose prolog fails",
             What::HangScript => "hung scripts",
             What::FailScript => "failed scripts",
             What::StallJobs(_) => "nodes with stalled jobs",

@@ -286,6 +286,12 @@ impl Run {
             found.extend(open.iter().map(|row| format!("liveness: {name} has an open fence: {row:?}")));
         }
         for job in states.first().into_iter().flat_map(|state| state.jobs.values()).filter(|job| !job.finished) {
+            // As in Slurm, a failed prolog holds its job. The checker of P12 counts these.
+            if job.held
+                && self.world.oracle.seen().training.failed_launches.keys().any(|(sluid, _)| *sluid == job.sluid)
+            {
+                continue;
+            }
             found.push(format!("liveness: job {} ({}) is {}, held: {}", job.job_id, job.name, job.state, job.held));
         }
         found

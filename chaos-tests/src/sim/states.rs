@@ -43,6 +43,12 @@ pub(super) const RESTARTS_AFTER_HANGS: &str = "restarts after a hang";
 pub(super) const RESTARTS_AFTER_EXITS: &str = "restarts after a bad exit";
 /// A node was drained, because jobs failed only there.
 pub(super) const DRAINED_FOR_FAILURES: &str = "nodes drained for failed jobs";
+/// A restraint kept a node in service whose prolog had failed.
+pub(super) const KEPT_IN_SERVICE: &str = "nodes kept in service by a restraint";
+/// A launch failed that would also fail with Slurm's rule, which drains a node at its first failure.
+pub(super) const LAUNCHES_OF_PLAIN_RULE: &str = "failed launches that Slurm's rule costs too";
+/// A launch failed only because a restraint had kept its node in service.
+pub(super) const LAUNCHES_AFTER_RESTRAINT: &str = "failed launches that a restraint has cost";
 
 /// A node took a relay to the leader.
 pub(super) const RELAYED_SESSIONS: &str = "sessions that took a relay";
@@ -112,6 +118,10 @@ pub const STATES: &[&str] = &[
     "lost GPUs",
     "nodes with stalled jobs",
     "nodes that fail every job",
+    "nodes whose prolog fails",
+    LAUNCHES_OF_PLAIN_RULE,
+    LAUNCHES_AFTER_RESTRAINT,
+    KEPT_IN_SERVICE,
     "silent nodes",
     DRAINED_FOR_FAILURES,
     EARLY_RESTARTS,

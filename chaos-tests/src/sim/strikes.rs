@@ -97,6 +97,10 @@ impl Storm {
                 self.world.machines[&self.node(node)].break_down();
                 vec![Undo::Nothing]
             }
+            What::BreakProlog(node) => {
+                self.world.machines[&self.node(node)].break_prolog();
+                vec![Undo::Nothing]
+            }
             What::StallJobs(node) => {
                 self.world.machines[&self.node(node)].stall(Some(now_ms));
                 vec![Undo::Unstall(self.node(node))]

@@ -65,6 +65,7 @@ struct State {
     is_silent: bool,
     /// Every process fails at once.
     is_broken: bool,
+    has_broken_prolog: bool,
     /// End of the node's lease as noded last saved it, virtual ms, and the boot.
     lease: Option<(u32, u64)>,
     processes: BTreeMap<StepKey, Process>,
@@ -140,6 +141,15 @@ impl Machine {
     /// From now on, every process that starts here fails at once.
     pub(crate) fn break_down(&self) {
         self.state().is_broken = true;
+    }
+
+    pub(crate) fn break_prolog(&self) {
+        self.state().has_broken_prolog = true;
+    }
+
+    /// The error of a prolog that runs now.
+    pub(crate) fn prolog_failure(&self) -> Option<String> {
+        if self.state().has_broken_prolog { Some("exit status: 1".to_owned()) } else { None }
     }
 
     /// Id of the spool directory.

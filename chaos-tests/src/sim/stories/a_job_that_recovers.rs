@@ -3,7 +3,8 @@
 
 use super::{PLAIN, Story, Training, WORKING, What, fault};
 use crate::sim::states::{
-    DRAINED_FOR_FAILURES, EARLY_RESTARTS, PROVEN_BY_TIME, RESTARTS_AFTER_EXITS, RESTARTS_AFTER_HANGS, RESTARTS_FOR_GPUS,
+    DRAINED_FOR_FAILURES, EARLY_RESTARTS, KEPT_IN_SERVICE, LAUNCHES_OF_PLAIN_RULE, PROVEN_BY_TIME,
+    RESTARTS_AFTER_EXITS, RESTARTS_AFTER_HANGS, RESTARTS_FOR_GPUS,
 };
 
 /// A node falls silent, and the leader dies during the recovery.
@@ -95,6 +96,22 @@ pub(super) const ONE_USER: Story = Story {
     training: Some(Training::Stream(1)),
     must_reach: &["nodes that fail every job"],
     ..BAD_NODE
+};
+
+/// The prolog fails on more nodes than one user may drain. The one that stays in service gets no further job.
+pub(super) const BAD_PROLOGS: Story = Story {
+    name: "more-prologs-fail-than-one-user-may-drain",
+    seed: 1,
+    training: Some(Training::Stream(1)),
+    faults: &[
+        fault(100, 1, What::BreakProlog(0)),
+        fault(100, 1, What::BreakProlog(1)),
+        fault(100, 1, What::BreakProlog(2)),
+        fault(100, 1, What::BreakProlog(3)),
+        fault(3_000, 400, What::CrashLeader),
+    ],
+    must_reach: &[KEPT_IN_SERVICE, LAUNCHES_OF_PLAIN_RULE, "leader crashes"],
+    ..PLAIN
 };
 
 const RESUMES: Story = Story { training: Some(Training::Resumes), ..PLAIN };

@@ -101,7 +101,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 60] = [
+pub const ALL: [&Story; 61] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_job_that_recovers::SILENT_NODE,
@@ -112,6 +112,7 @@ pub const ALL: [&Story; 60] = [
     &a_job_that_recovers::HOPELESS,
     &a_job_that_recovers::BAD_NODE,
     &a_job_that_recovers::ONE_USER,
+    &a_job_that_recovers::BAD_PROLOGS,
     &a_leader_ahead_of_its_time::STORY,
     &a_leader_dies_and_nothing_else::STORY,
     &a_leader_restarted_on_old_state::STORY,

@@ -1,9 +1,10 @@
 //! Looks at a replica's state for what has become of the job, and of nodes that fail jobs.
 
-use std::collections::BTreeSet;
+use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muster_model::cluster::{Cluster, Job};
-use muster_proto::durable::{FaultKind, Interruption};
+use muster_proto::durable::{AutomaticRule, EndCause, FaultKind, Interruption};
 
 use super::{JOB_NODES, SLURMD_TIMEOUT_S};
 use crate::oracle::training::TrainingSeen;
@@ -13,6 +14,8 @@ use crate::sim::states;
 pub(in crate::sim) struct TrainingWatch {
     /// What was counted, with the number of its attempt or its node.
     counted: BTreeSet<(u32, &'static str)>,
+    /// By index of the node: the restraint that has first kept it in service, and when, in cluster time.
+    kept_in_service: BTreeMap<u32, (&'static str, u64)>,
 }
 
 impl TrainingWatch {
@@ -43,7 +46,33 @@ impl TrainingWatch {
                 }
             }
         }
-        reached.into_iter().filter(|it| self.counted.insert(*it)).map(|(_, state)| state).collect()
+        let mut new: Vec<_> =
+            reached.into_iter().filter(|it| self.counted.insert(*it)).map(|(_, state)| state).collect();
+        self.count_failed_launches(cluster, seen, &mut new);
+        new
+    }
+
+    fn count_failed_launches(&mut self, cluster: &Cluster, seen: &mut TrainingSeen, new: &mut Vec<&'static str>) {
+        for decision in cluster.automation().decisions.iter().filter(|decision| !decision.acts()) {
+            if decision.suspicion.rule() == AutomaticRule::PrologEpilog
+                && let Some(node) = cluster.nodes.by_name(&decision.suspicion.node)
+                && let Entry::Vacant(first) = self.kept_in_service.entry(node.index())
+            {
+                first.insert((decision.restraint().word(), decision.at_ms));
+                new.push(states::KEPT_IN_SERVICE);
+            }
+        }
+        for job in cluster.jobs.iter() {
+            let Some(attempt) = job.newest_attempt().filter(|it| it.cause() == EndCause::LaunchFailed) else {
+                continue;
+            };
+            let mut kept = attempt.nodes.iter().filter_map(|part| self.kept_in_service.get(&part.node));
+            let restraint = kept.find(|(_, since_ms)| *since_ms < attempt.placed_ms).map(|(word, _)| *word);
+            if let Entry::Vacant(launch) = seen.failed_launches.entry((job.sluid(), attempt.number)) {
+                launch.insert(restraint);
+                new.push(restraint.map_or(states::LAUNCHES_OF_PLAIN_RULE, |_| states::LAUNCHES_AFTER_RESTRAINT));
+            }
+        }
     }
 }
 
