@@ -31,6 +31,7 @@ mod server;
 mod session_tokens;
 mod slurm_key;
 mod symlinks;
+mod tasks;
 mod time_zone;
 
 pub mod joining;
@@ -67,6 +68,7 @@ pub use server::{PortKind, divert_relays, serve, serve_for};
 pub use session_tokens::{SESSION_ID_BYTES, SESSION_KEY_BYTES, SessionKey, Window};
 pub use slurm_key::{DaemonAuth, KeyClient, KeyFiles, RunFolder};
 pub use symlinks::link_flags;
+pub use tasks::spawn;
 
 /// Largest message that any service accepts, bytes: a log entry of 1 MiB, and framing.
 pub const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;

@@ -110,13 +110,13 @@ impl Controller {
         });
         let Config { slurm_user, slurmd_user, .. } = &controller.local_config;
         controller.auth.administrators.learn(&*controller.users, slurm_user, slurmd_user).await;
-        let health = tokio::spawn(check_health(&controller));
+        let health = muster_channel::spawn(check_health(&controller));
         let joining = match identity {
-            None => tokio::spawn(join::ask_until_member(controller.clone())),
+            None => muster_channel::spawn(join::ask_until_member(controller.clone())),
             Some(identity) => {
                 let member = join::start_replica(&controller, identity).await?;
                 controller.set_member(member.clone());
-                tokio::spawn(join::update_address(controller.clone(), member))
+                muster_channel::spawn(join::update_address(controller.clone(), member))
             }
         };
         let stop = watch::Sender::new(false);
@@ -137,21 +137,21 @@ impl Controller {
         let listeners = rest::listeners(&controller).await;
         let mut of_rest = Vec::new();
         if !listeners.is_empty() {
-            of_rest.push(tokio::spawn(rest::follow_keys(controller.clone())));
-            of_rest.push(tokio::spawn(rest::sample_queue_loop(controller.clone())));
+            of_rest.push(muster_channel::spawn(rest::follow_keys(controller.clone())));
+            of_rest.push(muster_channel::spawn(rest::sample_queue_loop(controller.clone())));
         }
         for listener in listeners {
             serving.push(serve_port(&workers, &controller, PortKind::Web, listener, rest.clone(), &stop));
         }
         let is_on_disk = matches!(controller.settings.store, StoreKind::Disk(_));
-        let snapshots = is_on_disk.then(|| tokio::spawn(snapshots::run(controller.clone())));
-        let primary_programs = tokio::spawn(leader::follow_leadership(controller.clone(), stop.subscribe()));
+        let snapshots = is_on_disk.then(|| muster_channel::spawn(snapshots::run(controller.clone())));
+        let primary_programs = muster_channel::spawn(leader::follow_leadership(controller.clone(), stop.subscribe()));
         Ok(Self { controller, stop, serving, joining, health, snapshots, of_rest, own_files: None, primary_programs })
     }
 
     /// Puts these files in force if they have changed on this host since the last start, and follows `job_submit.lua`.
     pub fn follow_own_files(&mut self, files: join::OwnFiles) {
-        self.own_files = Some(tokio::spawn(join::follow_own_files(self.controller.clone(), files)));
+        self.own_files = Some(muster_channel::spawn(join::follow_own_files(self.controller.clone(), files)));
     }
 
     /// Adds files of the daemon to this controller's regular trials.

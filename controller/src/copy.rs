@@ -51,7 +51,12 @@ impl SnapshotCopy {
         controller.health.state_check.set_copy();
         let member = join::open_replica(&controller, identity).await?;
         controller.set_member(member.clone());
-        tokio::spawn(serve_for(PortKind::Own, listener, routes::client_routes(controller), std::future::pending()));
+        muster_channel::spawn(serve_for(
+            PortKind::Own,
+            listener,
+            routes::client_routes(controller),
+            std::future::pending(),
+        ));
         Ok(Self(member))
     }
 

@@ -143,7 +143,7 @@ fn begin(host: &str) -> (watch::Receiver<()>, Duration) {
 
 fn spawn(host: String) -> watch::Receiver<()> {
     let (running, ended) = watch::channel(());
-    tokio::spawn(async move {
+    crate::tasks::spawn(async move {
         let asked = LANE.call(target_of(&host), FIRST_ANSWER_MAX, move || {
             ask_name_service(&host);
             drop(running);

@@ -56,7 +56,7 @@ async fn next_frame(mut written: ReadHalf<DuplexStream>) -> Option<(RelayFrame, 
 impl Inlet {
     /// Passes the data of `frames` on in a task, until they or the connection end.
     pub fn read_from(mut self, mut frames: Streaming<RelayFrame>) {
-        tokio::spawn(async move {
+        crate::tasks::spawn(async move {
             while let Ok(Some(frame)) = frames.message().await {
                 if let Some(Body::Data(data)) = frame.body
                     && self.0.write_all(&data).await.is_err()

@@ -93,8 +93,18 @@ impl Lane {
         limit: Duration,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Unanswered> {
+        let (sender, result) = oneshot::channel();
+        let work = move |running: RunningCall| {
+            let result = work();
+            drop(running);
+            let _ = sender.send(result);
+        };
         let target = target.to_string();
-        match tokio::time::timeout(limit, self.run(&target, work)).await {
+        let run = async {
+            self.begin(&target, Box::new(work)).await?;
+            Ok(result.await.expect("the work of a lane does not panic"))
+        };
+        match tokio::time::timeout(limit, run).await {
             Ok(Ok(result)) => Ok(result),
             Ok(Err(why)) => Err(Unanswered::NoThread { target, why }),
             Err(_) => Err(Unanswered::TimedOut { target, limit }),
@@ -114,25 +124,19 @@ impl Lane {
         self.call(target, limit, work).await?
     }
 
-    async fn run<T: Send + 'static>(
-        &'static self,
-        target: &str,
-        work: impl FnOnce() -> T + Send + 'static,
-    ) -> io::Result<T> {
+    /// Starts `work` when a thread is free. It is boxed, so that this is compiled once.
+    async fn begin(&'static self, target: &str, work: Box<dyn FnOnce(RunningCall) + Send>) -> io::Result<()> {
         let of_target = self.threads_of(target).acquire_owned().await.expect("the semaphore is never closed");
         let of_lane = self.threads.acquire().await.expect("the semaphore is never closed");
         let running = RunningCall::begin(self.subject, target.to_owned(), self.hangs_after);
         let runtime = Handle::current();
-        let (sender, receiver) = oneshot::channel();
         std::thread::Builder::new().name("outside".to_owned()).spawn(move || {
             // Children and sockets that `work` creates belong to the runtime of the caller.
             let _entered = runtime.enter();
-            let result = work();
-            drop(running);
-            let _ = sender.send(result);
+            work(running);
             drop((of_target, of_lane));
         })?;
-        Ok(receiver.await.expect("the work of a lane does not panic"))
+        Ok(())
     }
 
     fn threads_of(&self, target: &str) -> Arc<Semaphore> {

@@ -58,7 +58,7 @@ impl Resident {
 
     /// Starts a task on the thread, under the same rule as [`Resident::run`].
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        self.run(|| drop(tokio::spawn(task)));
+        self.run(|| drop(crate::tasks::spawn(task)));
     }
 
     /// Runs `task` on the thread and returns its result. The task is cancelled if the caller gives up.

@@ -130,7 +130,7 @@ impl Trial {
     fn start(thing: Thing, is_permanent: bool) -> Self {
         let (thing, followed) = watch::channel(thing);
         let state = Arc::new(State::default());
-        tokio::spawn(trial_loop(followed, state.clone()));
+        crate::tasks::spawn(trial_loop(followed, state.clone()));
         Self { thing, state, is_permanent }
     }
 }

@@ -67,7 +67,7 @@ impl DaemonAuth<'_> {
         self.folder.make(None).map_err(unavailable)?;
         let path = self.folder.socket();
         let listener = bind_unix(&path).await.map_err(|why| unavailable(format!("{}: {why}", path.display())))?;
-        tokio::spawn(socket::sign_loop(listener, signer.clone()));
+        crate::tasks::spawn(socket::sign_loop(listener, signer.clone()));
         let (replays, threads) = (Mutex::new(Replays::load(&self.folder.0)), Semaphore::new(KEY_THREADS_MAX));
         Ok(KeyDaemon { signer, replays, threads, munge: None, signs_with_key: self.signs_with_key })
     }

@@ -58,7 +58,7 @@ pub(super) async fn sign_loop(listener: UnixListener, signer: Arc<Signer>) {
         open.retain(|(_, task)| !task.is_finished());
         let own = open.iter().filter(|(uid, _)| *uid == peer.uid()).count();
         if open.len() + own < SIGNING_AT_ONCE_MAX {
-            open.push((peer.uid(), tokio::spawn(answer(stream, peer, signer.clone()))));
+            open.push((peer.uid(), crate::tasks::spawn(answer(stream, peer, signer.clone()))));
         }
     }
 }

@@ -118,7 +118,7 @@ impl TlsListener {
             refused: AtomicU64::new(0),
             logged_ms: AtomicU64::new(0),
         });
-        Ok(Self { ready, address, accepting: tokio::spawn(acceptance.accept_loop(inner)) })
+        Ok(Self { ready, address, accepting: crate::tasks::spawn(acceptance.accept_loop(inner)) })
     }
 }
 
@@ -164,7 +164,7 @@ impl Acceptance {
             }
             let Ok(permit) = room.clone().acquire_owned().await else { return };
             match inner.accept().await {
-                Ok((stream, peer)) => drop(tokio::spawn(self.clone().greet(stream, peer, permit))),
+                Ok((stream, peer)) => drop(crate::tasks::spawn(self.clone().greet(stream, peer, permit))),
                 Err(_) => tokio::time::sleep(ACCEPT_PAUSE).await,
             }
         }

@@ -90,7 +90,7 @@ impl Net for TlsNet {
 
     fn certificate_problem(&self) -> Option<String> {
         // Daemons ask regularly, so they see changed files without a handshake too.
-        tokio::spawn(self.tls.clone().refresh());
+        crate::tasks::spawn(self.tls.clone().refresh());
         self.tls.own_problem()
     }
 

@@ -116,7 +116,7 @@ impl Call<'_> {
             let _share = share;
             chain.judge(subject, &mut slot).await
         };
-        let pending = memory.verdict_or(key, || tokio::spawn(judging).map(Result::ok).boxed().shared());
+        let pending = memory.verdict_or(key, || muster_channel::spawn(judging).map(Result::ok).boxed().shared());
         let verdict = pending.await.ok_or_else(Refusal::any_controller)?;
         for warning in verdict.warnings.iter().filter(|it| memory.is_new_warning(it)) {
             tracing::warn!("job_submit.lua: {warning}");

@@ -27,7 +27,7 @@ pub(super) async fn found(controller: &Arc<ControllerContext>, caller: &Caller, 
     let (controller, cluster_id) = (controller.clone(), cluster_id(caller, &request)?);
     // The task goes on if the client gives up. Otherwise the store would stay open, and a repeat could not open it.
     let origin = caller.origin("");
-    let founding = tokio::spawn(async move { found_once(&controller, cluster_id, origin, request).await });
+    let founding = muster_channel::spawn(async move { found_once(&controller, cluster_id, origin, request).await });
     founding.await.map_err(|why| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()))?
 }
 

@@ -58,7 +58,7 @@ impl ApiServer {
         let (out, messages) = mpsc::channel(MESSAGES_WAITING_MAX);
         match self.begin(&signed, peer).await {
             Ok((stream, view)) => {
-                tokio::spawn(stream.run(view, out));
+                muster_channel::spawn(stream.run(view, out));
             }
             Err(Refusal::Failed(mut failure)) => {
                 // `muster watch` of the first release prints a message only if it has one of Slurm's error numbers.
@@ -86,7 +86,7 @@ impl ApiServer {
         let (out, messages) = mpsc::channel(MESSAGES_WAITING_MAX);
         let (stream, mut view) = self.begin(signed, peer).await?;
         (view.sends_state, view.reports_all_gone) = (sends_state, true);
-        tokio::spawn(stream.run(view, out));
+        muster_channel::spawn(stream.run(view, out));
         Ok(ReceiverStream::new(messages).map(message as fn(WaitingMessage) -> Message))
     }
 

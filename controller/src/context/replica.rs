@@ -94,7 +94,7 @@ impl ReplicaContext {
 
     /// Starts a task that ends with [`ReplicaContext::stop`].
     pub(crate) fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
-        self.keep(tokio::spawn(task).abort_handle());
+        self.keep(muster_channel::spawn(task).abort_handle());
     }
 
     /// `task` ends with [`ReplicaContext::stop`].

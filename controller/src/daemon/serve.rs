@@ -44,9 +44,9 @@ pub(super) fn serve(
         own_files.extend(pid_file.thing());
         if let Some(tls) = tls {
             own_files.push(tls.thing());
-            tokio::spawn(tls::renew_loop(tls.clone(), plan.config.controller_addresses()));
+            muster_channel::spawn(tls::renew_loop(tls.clone(), plan.config.controller_addresses()));
             tls.handshakes_on(Handle::current());
-            tokio::spawn(tls.watch());
+            muster_channel::spawn(tls.watch());
         }
         let controller = Controller::start(
             Settings { home, fallback, ..settings(&plan, raft, listings) },
@@ -177,6 +177,6 @@ fn on_hang_up(controller: &Controller, plan: &Plan) {
     muster_channel::log::reopen();
     if let Some(config) = controller.config() {
         tracing::info!(version = config.version, "SIGHUP: the configuration in force stays");
-        tokio::spawn(own_files::compare(config, plan.conf_path.clone()));
+        muster_channel::spawn(own_files::compare(config, plan.conf_path.clone()));
     }
 }

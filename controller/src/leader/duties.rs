@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt;
 use muster_model::cluster::audit::Description;
 use muster_model::sched::Standing;
 use muster_proto::durable::command::Body;
@@ -101,34 +102,34 @@ async fn record_election(term: &Term) {
 /// All duties. They end when the set is dropped.
 fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     let mut duties = JoinSet::new();
-    duties.spawn(job_log::run(term.clone()));
-    duties.spawn(schedule::run(term.clone(), standing));
-    duties.spawn(dispatch::run(term.clone()));
-    duties.spawn(hand_config::run(term.clone()));
-    duties.spawn(liveness::run(term.clone()));
-    duties.spawn(silence::run(term.clone()));
-    duties.spawn(hangs::run(term.clone()));
-    duties.spawn(moves::run(term.clone()));
-    duties.spawn(idle_gpus::run(term.clone()));
-    duties.spawn(inactive::run(term.clone()));
-    duties.spawn(key_samples::run(term.clone()));
-    duties.spawn(ports::run(term.clone()));
-    duties.spawn(summon::run(term.clone()));
-    duties.spawn(fence::run(term.clone()));
-    duties.spawn(time::run(term.clone()));
-    duties.spawn(retention::run(term.clone()));
-    duties.spawn(old_history::run(term.clone()));
-    duties.spawn(outbox::run(term.clone()));
-    duties.spawn(feed::run(term.clone()));
-    duties.spawn(timers::run(term.clone()));
-    duties.spawn(crontabs::run(term.clone()));
-    duties.spawn(readings::run(term.clone()));
-    duties.spawn(calls::run(term.clone()));
-    duties.spawn(reservation_programs::run(term.clone()));
-    duties.spawn(buffers::stage_in_loop(term.clone()));
-    duties.spawn(buffers::call_loop(term.clone()));
-    duties.spawn(work::run(term.clone()));
-    duties.spawn(membership::run(term.clone()));
-    duties.spawn(give_way::run(term.clone()));
+    duties.spawn(job_log::run(term.clone()).boxed());
+    duties.spawn(schedule::run(term.clone(), standing).boxed());
+    duties.spawn(dispatch::run(term.clone()).boxed());
+    duties.spawn(hand_config::run(term.clone()).boxed());
+    duties.spawn(liveness::run(term.clone()).boxed());
+    duties.spawn(silence::run(term.clone()).boxed());
+    duties.spawn(hangs::run(term.clone()).boxed());
+    duties.spawn(moves::run(term.clone()).boxed());
+    duties.spawn(idle_gpus::run(term.clone()).boxed());
+    duties.spawn(inactive::run(term.clone()).boxed());
+    duties.spawn(key_samples::run(term.clone()).boxed());
+    duties.spawn(ports::run(term.clone()).boxed());
+    duties.spawn(summon::run(term.clone()).boxed());
+    duties.spawn(fence::run(term.clone()).boxed());
+    duties.spawn(time::run(term.clone()).boxed());
+    duties.spawn(retention::run(term.clone()).boxed());
+    duties.spawn(old_history::run(term.clone()).boxed());
+    duties.spawn(outbox::run(term.clone()).boxed());
+    duties.spawn(feed::run(term.clone()).boxed());
+    duties.spawn(timers::run(term.clone()).boxed());
+    duties.spawn(crontabs::run(term.clone()).boxed());
+    duties.spawn(readings::run(term.clone()).boxed());
+    duties.spawn(calls::run(term.clone()).boxed());
+    duties.spawn(reservation_programs::run(term.clone()).boxed());
+    duties.spawn(buffers::stage_in_loop(term.clone()).boxed());
+    duties.spawn(buffers::call_loop(term.clone()).boxed());
+    duties.spawn(work::run(term.clone()).boxed());
+    duties.spawn(membership::run(term.clone()).boxed());
+    duties.spawn(give_way::run(term.clone()).boxed());
     duties
 }

@@ -41,7 +41,7 @@ async fn give_way(term: &Term, worst: Need, logged: Need) -> Need {
         tracing::warn!(why, replica = next.replica, "this leader cannot serve, and hands leadership over");
         // In a separate task, because this duty ends with the leadership, and the result should be logged.
         let local = term.member.local.clone();
-        let _ = tokio::spawn(async move { local.hand_over_to(next.replica).await }).await;
+        let _ = muster_channel::spawn(async move { local.hand_over_to(next.replica).await }).await;
     }
     logged
 }

@@ -64,5 +64,5 @@ fn active(term: &Term) -> BTreeSet<Occurrence> {
 /// The program may outlast the term, because no other leader would finish its work.
 fn start(term: &Term, kind: ProgramKind, reservation: &str) {
     let (controller, arguments) = (term.controller.clone(), [reservation.to_owned()]);
-    tokio::spawn(async move { controller.run_program_of(kind, &arguments, RUN_MAX).await });
+    muster_channel::spawn(async move { controller.run_program_of(kind, &arguments, RUN_MAX).await });
 }

@@ -11,5 +11,5 @@ pub(super) fn record(registered_node: &RegisteredNode, report: RecordFeatures) {
         return;
     }
     let body = command::Body::RecordFeatures(RecordFeatures { node, epoch, ..report });
-    tokio::spawn(async move { member.proposer.propose_as_leader(body).await.ok() });
+    muster_channel::spawn(async move { member.proposer.propose_as_leader(body).await.ok() });
 }

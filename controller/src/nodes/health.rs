@@ -41,7 +41,7 @@ fn record(registered_node: &RegisteredNode, problem: &str) {
     let body = command::Body::RecordNodeHealth(health);
     let member = registered_node.member.clone();
     // In the background, so that the node's reports do not wait for it.
-    tokio::spawn(async move { member.proposer.propose_as_leader(body).await.ok() });
+    muster_channel::spawn(async move { member.proposer.propose_as_leader(body).await.ok() });
 }
 
 /// Proposes the health of the node's GPUs if the state does not have it yet. It is queued before the node's next report, so the

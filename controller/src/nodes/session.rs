@@ -38,7 +38,7 @@ pub(crate) fn open(
     up: Streaming<FromNode>,
 ) -> BoxStream<'static, Result<ToNode, Status>> {
     let (outbound, frames) = Outbound::open();
-    tokio::spawn(run(controller, peer, up, outbound));
+    muster_channel::spawn(run(controller, peer, up, outbound));
     frames
 }
 

@@ -91,7 +91,7 @@ impl Gathering {
         if held.commands.len() >= expected {
             held.release();
         } else if held.timer.is_none() {
-            held.timer = Some(tokio::spawn(self.clone().release_later()).abort_handle());
+            held.timer = Some(muster_channel::spawn(self.clone().release_later()).abort_handle());
         }
         presence
     }

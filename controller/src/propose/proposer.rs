@@ -79,7 +79,7 @@ impl Proposer {
             clocks,
             waiting,
         };
-        (proposer, tokio::spawn(work.run()))
+        (proposer, muster_channel::spawn(work.run()))
     }
 
     /// Proposes a client's command, and waits for the outcome. Refuses it at once if too many wait already.

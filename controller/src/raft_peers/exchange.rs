@@ -63,7 +63,7 @@ impl Exchange {
         let (out, frames) = mpsc::channel(FRAMES_WAITING_MAX);
         let opened = link.client().converse(ReceiverStream::new(frames)).await;
         let answers = opened.map_err(|status| unreachable(status.message()))?.into_inner();
-        tokio::spawn(read_answers(answers, pending.clone()));
+        muster_channel::spawn(read_answers(answers, pending.clone()));
         let (transport, link) = (Arc::downgrade(&transport), Arc::downgrade(&link));
         Ok(Arc::new(Self { transport, link, template, out, number: AtomicU64::new(NO_FRAME + 1), pending }))
     }

@@ -341,7 +341,7 @@ fn send_all(
     mut chunks: BoxStream<'static, Bytes>,
 ) -> BoxFuture<'static, Result<tonic::Response<RaftFrame>, tonic::Status>> {
     let (put, frames) = mpsc::channel(FRAMES_AHEAD_MAX);
-    tokio::spawn(async move {
+    muster_channel::spawn(async move {
         while let Some(body) = chunks.next().await {
             if put.send(RaftFrame { body, ..template.clone() }).await.is_err() {
                 return;

@@ -83,7 +83,7 @@ async fn handle(State(server): State<Arc<RestServer>>, request: Request) -> Resp
     let permission = origins::permission(&server.controller, &head.headers);
     let mut response = match operations::find(&head.method, head.uri.path()) {
         // The work goes on if the client leaves, and keeps its places until it is done.
-        Some(found) => tokio::spawn(server.respond(found, head, body))
+        Some(found) => muster_channel::spawn(server.respond(found, head, body))
             .await
             .unwrap_or_else(|_| plain(StatusCode::SERVICE_UNAVAILABLE, "This controller is stopping.")),
         None if head.method == Method::OPTIONS && !permission.is_empty() => StatusCode::NO_CONTENT.into_response(),

@@ -49,7 +49,7 @@ impl NodeApi {
         }
         let (down, stream) = mpsc::channel(FRAMES_WAITING_MAX);
         let api = self.clone();
-        tokio::spawn(async move {
+        muster_channel::spawn(async move {
             let _open = open;
             if let Err(failure) = api.carry(speaker.uid, attach, up, &down).await {
                 let body = Some(from_tasks::Body::Failure(failure));

@@ -70,7 +70,7 @@ impl NodeApi {
             lanes: BTreeMap::new(),
             tasks: JoinSet::new(),
         };
-        tokio::spawn(relay.run(from_srun));
+        muster_channel::spawn(relay.run(from_srun));
         Ok(ReceiverStream::new(stream))
     }
 }

@@ -59,7 +59,7 @@ impl Writers {
         unprotect(child.id());
         let writers = self.clone();
         // In a task of its own, so that the process stays registered until it is reaped, even if the caller is gone.
-        let writing = tokio::spawn(async move {
+        let writing = muster_channel::spawn(async move {
             let pid = child.id().unwrap_or(0) as i32;
             let done = feed(child, data).await;
             daemon_children::forget(pid);

@@ -31,8 +31,8 @@ pub(super) async fn start(
     if !has_devices && lines_of(&configuration.config, &configuration.node.name).is_empty() {
         return;
     }
-    tokio::spawn(search_loop(search, follower.clone()));
-    tokio::spawn(probe_loop(supervisors.clone(), follower.meters.subscribe()));
+    muster_channel::spawn(search_loop(search, follower.clone()));
+    muster_channel::spawn(probe_loop(supervisors.clone(), follower.meters.subscribe()));
     supervisors.start_gpu_watch().await;
 }
 

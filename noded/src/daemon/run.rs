@@ -145,7 +145,7 @@ async fn serve(
     early: EarlySignals,
 ) -> Result<Stop> {
     reap_inherited();
-    tokio::spawn(muster_noded::host::log_troubles_loop());
+    muster_channel::spawn(muster_noded::host::log_troubles_loop());
     let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
     // May wait: there is no session yet.
     let mut search = DeviceSearch::start(&configuration.config, &configuration.node, Some(&spool.path));
@@ -169,32 +169,35 @@ async fn serve(
     let follower = Arc::new(Follower::new(configuration.clone(), progress, flags.clone(), supervisors.clone()));
     settings.config_follower = Some(follower.clone());
     device_tasks::start(configuration, search, &follower, &supervisors).await;
-    tokio::spawn(late_host::hardware_loop(configuration.clone(), follower.clone()));
+    muster_channel::spawn(late_host::hardware_loop(configuration.clone(), follower.clone()));
     if let Some(registered) = settings.advertise.clone()
         && configuration.is_fixed_node()
     {
-        tokio::spawn(late_host::address_loop(configuration.clone(), registered, follower.clone()));
+        muster_channel::spawn(late_host::address_loop(configuration.clone(), registered, follower.clone()));
     }
-    tokio::spawn(late_host::cgroup_loop(supervisors.clone(), follower.clone()));
-    tokio::spawn(late_host::slurm_user_loop(configuration.config.slurm_user.clone(), follower.slurm_uid.clone()));
+    muster_channel::spawn(late_host::cgroup_loop(supervisors.clone(), follower.clone()));
+    muster_channel::spawn(late_host::slurm_user_loop(
+        configuration.config.slurm_user.clone(),
+        follower.slurm_uid.clone(),
+    ));
     let of_meters = supervisors.clone();
     let meters =
         HostMeters::start(follower.meters.subscribe(), move || of_meters.gpus(), config_store(&spool.energy()));
     settings.meters = Some(Arc::new(meters));
-    let plugins = tokio::spawn(NodePlugins::daemon_loop(follower.plugins.subscribe()));
+    let plugins = muster_channel::spawn(NodePlugins::daemon_loop(follower.plugins.subscribe()));
     info!("{} as node {} of cluster {}", version(), settings.node_name, settings.cluster);
     let controllers = settings.controllers.join(", ");
     let steps: Arc<dyn Steps> = Arc::new(supervisors.clone());
     // May wait: there is no session yet.
     trials::start(configuration, &follower.meters.borrow(), tls.as_ref());
     if let Some(tls) = tls.as_ref().filter(|tls| tls.home().is_some()) {
-        tokio::spawn(joined::renew_loop(tls.clone(), follower.controllers.subscribe()));
+        muster_channel::spawn(joined::renew_loop(tls.clone(), follower.controllers.subscribe()));
     }
     let noded = Noded::start(settings, platform.with_tls(tls.as_ref()), credentials, steps, journal).await?;
     configuration.protection.record_start(&protection::record(configuration));
     configuration.record_address();
     if let Some(tls) = tls {
-        tokio::spawn(tls.watch());
+        muster_channel::spawn(tls.watch());
     }
     let stop = follow_signals(noded, &follower, &controllers, spool, early).await;
     supervisors.finish_starts().await;
@@ -227,9 +230,9 @@ async fn follow_signals(
     sd_notify("READY=1");
     let restart = noded.restart.clone();
     let files_changed = Arc::new(Notify::new());
-    tokio::spawn(follower.clone().plugstack_loop(files_changed.clone()));
+    muster_channel::spawn(follower.clone().plugstack_loop(files_changed.clone()));
     let (reloaded, mut options) = mpsc::channel(1);
-    tokio::spawn(reload_loop(follower.clone(), files_changed.clone(), reloaded));
+    muster_channel::spawn(reload_loop(follower.clone(), files_changed.clone(), reloaded));
     let stop = loop {
         tokio::select! {
             _ = terminate.recv() => break Stop::Signal,

@@ -45,7 +45,7 @@ impl Readers {
             Err(error) => return not_read(error),
         };
         let answer = timeout(READ_WAIT_MAX, exchange(&mut child, &request)).await;
-        tokio::spawn(async move {
+        muster_channel::spawn(async move {
             let pid = child.id().unwrap_or(0).cast_signed();
             let _ = child.kill().await;
             daemon_children::forget(pid);

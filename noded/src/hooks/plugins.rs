@@ -99,7 +99,7 @@ impl NodePlugins {
             command
         };
         let mut child = start(&PLUGINS, command, variables, deadline).await?;
-        tokio::spawn(log_loop(child.stderr.take().expect("it is a pipe")).in_current_span());
+        muster_channel::spawn(log_loop(child.stderr.take().expect("it is a pipe")).in_current_span());
         Ok(child)
     }
 }

@@ -91,7 +91,7 @@ pub(super) async fn wait(mut child: Child, deadline: Deadline) -> Result<(), Str
     let pid = child.id().unwrap_or(0) as i32;
     let Ok(status) = timeout(deadline.left(), child.wait()).await else {
         kill_group(pid);
-        let reaping = tokio::spawn(async move {
+        let reaping = muster_channel::spawn(async move {
             let _ = child.wait().await;
             daemon_children::forget(pid);
         });

@@ -101,7 +101,7 @@ impl HostMeters {
         store: Arc<dyn JournalStore>,
     ) -> Self {
         let ((answers, bmc), due) = (watch::channel(BmcAnswers::default()), Arc::new(Notify::new()));
-        tokio::spawn(period_loop(settings.clone(), answers, due.clone()));
+        muster_channel::spawn(period_loop(settings.clone(), answers, due.clone()));
         let reader = Reader { gpus: Box::new(gpus), failures: BTreeSet::new() };
         Self { settings, bmc, due, reader: Arc::new(Mutex::new(reader)), store }
     }

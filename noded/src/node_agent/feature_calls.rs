@@ -12,7 +12,7 @@ use crate::supervisors::Steps;
 pub(super) fn start(steps: Arc<dyn Steps>) -> (watch::Sender<RunHelpers>, mpsc::Receiver<RecordFeatures>) {
     let (orders, waiting) = watch::channel(RunHelpers::default());
     let (results, inbox) = mpsc::channel(1);
-    tokio::spawn(call_loop(steps, waiting, results));
+    muster_channel::spawn(call_loop(steps, waiting, results));
     (orders, inbox)
 }
 

@@ -27,7 +27,7 @@ pub(crate) async fn start(
     let (problem, told) = watch::channel(String::new());
     let since_start = check_node(&platform, &*steps).await.err();
     tell(since_start.as_deref().unwrap_or_default(), &problem);
-    tokio::spawn(check_loop(platform, credentials, steps, problem, since_start));
+    muster_channel::spawn(check_loop(platform, credentials, steps, problem, since_start));
     told
 }
 

@@ -43,7 +43,7 @@ impl HealthProgram {
             self.steps.check_health().await;
             is_due = false;
         }
-        tokio::spawn(self.check_loop(is_due));
+        muster_channel::spawn(self.check_loop(is_due));
     }
 
     async fn check_loop(self, mut is_due: bool) {

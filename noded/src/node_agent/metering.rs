@@ -48,7 +48,7 @@ impl Metering {
         ledger
             .send_replace(Ledger(stored.unwrap_or_else(|| EnergyLedger { id: new_id().max(1), ..Default::default() })));
         let (wanted, (sampled, samples)) = (Arc::new(Notify::new()), mpsc::channel(1));
-        tokio::spawn(sample_loop(meters.clone(), wanted.clone(), sampled));
+        muster_channel::spawn(sample_loop(meters.clone(), wanted.clone(), sampled));
         let (is_late, sampled_ms, has_new_meters, inlet_celsius) = Default::default();
         Some(Self {
             settings,

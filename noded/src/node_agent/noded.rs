@@ -159,7 +159,7 @@ impl Noded {
             summons,
             to_leader: watch::Sender::default(),
         };
-        tokio::spawn(async move {
+        muster_channel::spawn(async move {
             program.start().await;
             session.session_loop().await;
         });
@@ -173,7 +173,7 @@ impl Noded {
         agent_loop.metering = metering;
         agent_loop.sampling = sampling;
         agent_loop.key_tester = key_tester;
-        let running = tokio::spawn(agent_loop.run(actions, ended, inbox, stopped));
+        let running = muster_channel::spawn(agent_loop.run(actions, ended, inbox, stopped));
         Ok(Self { address, restart, agent, stop, running })
     }
 
@@ -216,7 +216,7 @@ async fn open_api(
     let listen_error = |error| StartError::Listen { address: settings.listen.clone(), error };
     let listener = platform.net.listen(&settings.listen).await.map_err(listen_error)?;
     let address = listener.address().map_err(listen_error)?;
-    tokio::spawn(async move {
+    muster_channel::spawn(async move {
         let until = async move {
             let _ = stopped.wait_for(|stop| *stop).await;
         };

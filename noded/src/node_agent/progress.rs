@@ -39,8 +39,11 @@ impl Progress {
     pub(super) fn follow(&mut self) {
         let is_idle = self.measuring.as_ref().is_none_or(JoinHandle::is_finished);
         if is_idle && !watched(&self.agent).is_empty() {
-            self.measuring =
-                Some(tokio::spawn(measure_loop(self.agent.clone(), self.steps.clone(), self.measurements.clone())));
+            self.measuring = Some(muster_channel::spawn(measure_loop(
+                self.agent.clone(),
+                self.steps.clone(),
+                self.measurements.clone(),
+            )));
         }
     }
 

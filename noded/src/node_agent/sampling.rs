@@ -51,7 +51,7 @@ impl Sampling {
         if stored.boot_id == sampler.settings.boot_id {
             *sampler.recorder() = Recorder::of(stored.recordings);
         }
-        let task = tokio::spawn(sampler.clone().sample_loop()).abort_handle();
+        let task = muster_channel::spawn(sampler.clone().sample_loop()).abort_handle();
         Self { sampler, task }
     }
 

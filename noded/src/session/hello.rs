@@ -73,7 +73,7 @@ impl Introduction {
             let version = registered.config_version;
             let agent = self.agent.clone();
             let changed = change_config(follower.source(), move || follower.apply(version, &files));
-            let applying = tokio::spawn(async move {
+            let applying = muster_channel::spawn(async move {
                 if let Some(options) = changed.await {
                     agent.lock().expect("no holder of this lock panics").set_options(options);
                 }

@@ -295,7 +295,7 @@ impl LeaderSession {
             Some(to_node::Body::AskHostConfig(_)) => {
                 let (follower, up) = (self.introduction.settings.config_follower.clone()?, up.downgrade());
                 // The files may be on a file system that hangs. Without an answer, the leader says that this node is silent.
-                tokio::spawn(async move {
+                muster_channel::spawn(async move {
                     let described = OWN_FILES.call(follower.source(), DESCRIBE_MAX, move || follower.describe()).await;
                     let answer = FromNode { body: Some(from_node::Body::HostConfig(described.ok()?)) };
                     up.upgrade()?.try_send(answer).ok()
@@ -313,7 +313,7 @@ impl LeaderSession {
         let knows_refused = knock.knows_refused;
         let knocking = self.introduction.platform.net.knock(&knock.address, within);
         let mut to_leader = self.to_leader.subscribe();
-        tokio::spawn(async move {
+        muster_channel::spawn(async move {
             let answer = match knocking.await {
                 Answer::Refused if !knows_refused => Answer::Answered,
                 answer => answer,

@@ -35,7 +35,7 @@ impl Witnesses {
         info!("no leader renews this node's lease: asking its witnesses {}", names.join(","));
         for witness in witnesses {
             let this = self.clone();
-            tokio::spawn(async move {
+            muster_channel::spawn(async move {
                 let answer = tokio::time::timeout(within, this.ask_one(&witness, lease_ms, within)).await;
                 match answer.unwrap_or_else(|_| Err(format!("no answer in {within:?}"))) {
                     Ok(()) => drop(this.news.send(Input::Vouched { asked_ms, witness: witness.node }).await),

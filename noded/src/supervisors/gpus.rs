@@ -14,7 +14,7 @@ impl Supervisors {
         let context = self.context.clone();
         TRIALS.add_permanent([context.gpus.probe()]);
         context.check_gpus().await;
-        tokio::spawn(async move {
+        muster_channel::spawn(async move {
             loop {
                 tokio::time::sleep(GpuWatch::PAUSE).await;
                 context.check_gpus().await;

@@ -63,7 +63,7 @@ impl IdleGuards {
     /// Adds a guard that has a step now, as soon as it is idle.
     pub(super) fn expect(&self, pid: i32, kind: GuardKind, mut socket: UnixStream) {
         let guards = self.clone();
-        tokio::spawn(async move {
+        muster_channel::spawn(async move {
             let Ok(Ok(line_bytes)) = timeout(SHORT_STEP_MAX, socket.read_u32_le()).await else { return };
             let since = Instant::now();
             guards.idle().push(IdleGuard { pid, kind, socket, line_bytes: line_bytes as usize, since });

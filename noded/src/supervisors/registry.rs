@@ -262,7 +262,7 @@ impl Steps for Supervisors {
 
     fn reboot(&self, features: String) {
         let settings = self.context.settings();
-        tokio::spawn(async move {
+        muster_channel::spawn(async move {
             let (node_name, slurm_conf) = (&settings.node_name[..], &settings.slurm_conf[..]);
             HookContext { hooks: &settings.hooks, node_name, slurm_conf }.reboot(&features).await;
         });

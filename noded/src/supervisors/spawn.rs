@@ -78,14 +78,14 @@ fn new_guard(
     attributes.set_flags(own_session | PosixSpawnFlags::POSIX_SPAWN_SETSIGMASK)?;
     let spawn = || Ok(posix_spawn(settings.program.as_path(), &descriptors, &attributes, arguments, &environment)?);
     let pid = daemon_children::start(spawn, |pid: &Pid| Some(pid.as_raw()))?;
-    tokio::spawn(reap(pid));
+    muster_channel::spawn(reap(pid));
     Ok(pid.as_raw())
 }
 
 /// Waits for the children that this process had before it restarted into this program.
 pub fn reap_inherited() {
     for pid in daemon_children::inherit() {
-        tokio::spawn(reap(Pid::from_raw(pid)));
+        muster_channel::spawn(reap(Pid::from_raw(pid)));
     }
 }
 

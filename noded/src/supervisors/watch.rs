@@ -248,7 +248,7 @@ async fn exchange(context: &Context, step: StepKey, stream: UnixStream, orders: 
     }
     // Frames are read in a task of their own: an order that interrupts a read would lose the position in the stream.
     let (frames, mut incoming) = mpsc::channel(16);
-    let reading = tokio::spawn(async move {
+    let reading = muster_channel::spawn(async move {
         while let Ok(Some(frame)) = read_frame::<FromStep>(&mut reader).await {
             if frames.send(frame).await.is_err() {
                 return;

@@ -44,7 +44,7 @@ impl Watch {
     /// Returns the highest exit code of the tasks when the step has ended.
     pub(super) async fn run(&self, reach: &Reach, step: Arc<StepMade>, tasks: &Tasks, tree_width: u32) -> u8 {
         let mut links = Links::connect(reach, std::slice::from_ref(&step), Role::Observer, tree_width);
-        tokio::spawn(stdin::pump(Input::Mine(self.input_filter), std::mem::take(&mut links.inputs)));
+        muster_channel::spawn(stdin::pump(Input::Mine(self.input_filter), std::mem::take(&mut links.inputs)));
         let mut printer = Printer::new(OutputFiles::default(), self.label.then(|| tasks.label_width()), self.pty, None);
         let _raw = self.pty.then(terminal::Raw::enter);
         let mut code = 0;

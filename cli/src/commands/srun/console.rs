@@ -187,7 +187,7 @@ impl Console {
             }
         }
         for (from, receivers) in readers.into_values() {
-            tokio::spawn(stdin::pump(from, receivers));
+            muster_channel::spawn(stdin::pump(from, receivers));
         }
     }
 

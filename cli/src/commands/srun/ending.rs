@@ -27,7 +27,7 @@ pub(super) enum EndSignal {
 /// Asks the cluster to end the step by `how`. Goes on by itself.
 pub(super) fn end_step(client: &Client, made: &StepMade, how: EndSignal) {
     let (client, made) = (client.clone(), made.clone());
-    tokio::spawn(async move { ask_for_end(&client, &made, how).await });
+    muster_channel::spawn(async move { ask_for_end(&client, &made, how).await });
 }
 
 /// The same, but returns when the cluster has answered.

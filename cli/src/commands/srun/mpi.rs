@@ -65,8 +65,8 @@ pub(super) fn exchange(mut links: Links, name: String, tasks: &Tasks, abort: mps
     let nodes = tasks.by_node().into_iter().map(|(node, _)| node.to_owned()).collect();
     let root = Root { collectives, decoders, deliveries, abort, nodes, reporter, has_warned: false };
     root.deliver(vec![((0..links.inputs.len() as u32).collect(), Body::World(world))]);
-    tokio::spawn(delivery_loop(queue, std::mem::take(&mut links.inputs)));
-    tokio::spawn(root.run(links));
+    muster_channel::spawn(delivery_loop(queue, std::mem::take(&mut links.inputs)));
+    muster_channel::spawn(root.run(links));
 }
 
 /// The names of the nodes. A node that has two parts of a step runs two servers, which need different names.

@@ -42,7 +42,7 @@ pub(super) fn lanes(reach: &Reach, step: &StepMade, width: u32) -> Vec<Lane> {
             lanes.push(Lane { out, frames: ReceiverStream::new(frames).map(Ok).boxed() });
         }
         let start = StartRelay { sluid: step.sluid, attempt: step.attempt };
-        tokio::spawn(relay(reach.clone(), start, group.to_vec(), outgoing, incoming));
+        muster_channel::spawn(relay(reach.clone(), start, group.to_vec(), outgoing, incoming));
     }
     lanes
 }

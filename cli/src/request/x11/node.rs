@@ -50,7 +50,7 @@ impl NodeDisplay {
     pub(super) async fn open(self: Arc<Self>) -> Result<(), String> {
         let first = self.attach(self.cookie.to_vec().into()).await;
         let first = first.map_err(|why| format!("{}: {why}", self.place.node))?;
-        tokio::spawn(self.accept_loop(Some(first)));
+        muster_channel::spawn(self.accept_loop(Some(first)));
         Ok(())
     }
 
@@ -60,7 +60,7 @@ impl NodeDisplay {
                 && let Some(setup) = next_piece(&mut stream.from_node).await
                 && let Ok(permit) = CLIENTS.acquire().await
             {
-                tokio::spawn(self.clone().carry(stream, setup, permit));
+                muster_channel::spawn(self.clone().carry(stream, setup, permit));
             } else {
                 sleep(ATTACH_AGAIN).await;
             }
@@ -98,7 +98,7 @@ impl NodeDisplay {
             }
         };
         // If the server closes first, the node ends the stream after the last reply.
-        let replies = tokio::spawn(carry_replies(from_server, stream.to_node));
+        let replies = muster_channel::spawn(carry_replies(from_server, stream.to_node));
         carry_requests(stream.from_node, to_server).await;
         replies.abort();
     }

@@ -147,7 +147,7 @@ impl ReservedMemory {
         *readers.entry(holder).or_default() += 1;
         drop(readers);
         let slow = peer.clone();
-        let patience = tokio::spawn(async move {
+        let patience = muster_channel::spawn(async move {
             tokio::time::sleep(READ_WITHIN).await;
             tracing::debug!(peer = slow.address, "a client did not read an answer in time: its connection is closed");
             slow.close();

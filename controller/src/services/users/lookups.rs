@@ -95,7 +95,7 @@ impl<K: Clone + Debug + Ord + Send + 'static, V: Clone + Send + Sync + 'static> 
         }
         let (entries, threads, look_up) = (self.entries.clone(), threads.clone(), self.look_up);
         let (key, asked, began) = (key.clone(), key.clone(), lookup.began);
-        tokio::spawn(async move {
+        muster_channel::spawn(async move {
             let answer = threads.run(move || look_up(&asked)).await;
             if answer.is_ok() && began.elapsed() > LOOKUP {
                 tracing::warn!(?key, seconds = began.elapsed().as_secs(), "the name service is slow");

@@ -31,7 +31,7 @@ impl Supervisors {
                 found.push(FoundStep { step, found: SupervisorState::Lost });
             }
         }
-        tokio::spawn(namespaces::sweep(self.context.clone()));
+        muster_channel::spawn(namespaces::sweep(self.context.clone()));
         found
     }
 

@@ -38,7 +38,7 @@ impl Starters {
             inputs.extend(child.stdin.take());
             let mut lines = BufReader::new(child.stdout.take().expect("it is piped")).split(b'\n');
             let sender = sender.clone();
-            tokio::spawn(async move {
+            muster_channel::spawn(async move {
                 while let Ok(Some(line)) = lines.next_segment().await {
                     let line = String::from_utf8_lossy(&line);
                     if let Some(signal) = WARNINGS.into_iter().find(|signal| line.ends_with(&warning_line(*signal))) {
