@@ -142,6 +142,7 @@ impl Cluster {
                     || row.reboot.is_some()
                     || goes_off
                     || row.too_hot_ms != 0
+                    || node.launch_pauses().iter().any(|pause| self.now_ms() < pause.until_ms)
             }
             Some(NodeUpdate::CancelReboot) => row.reboot.is_some() && !is_rebooting(row),
             Some(NodeUpdate::Idle) => row.epoch != 0 || row.base() == NodeBase::Future,

@@ -119,9 +119,11 @@ impl Cluster {
         }
         let unlaunched = (!is_ending(attempt) && !has_returned(attempt, report.node)).then(|| job.clone());
         // Slurm would have drained a node that has failed for this user before, so the job is not held for it.
+        // One that keeps failing may be the cause.
         let (node, uid) = (self.nodes.get(report.node), job.spec().identity.uid);
-        let may_hold =
-            !report.prolog_failed || node.is_none_or(|it| it.last_launch_pause(uid, self.now_ms()).is_none());
+        let has_failed_before = node.is_some_and(|it| it.last_launch_pause(uid, self.now_ms()).is_some());
+        let keeps_failing = self.config().is_some_and(|config| attempt.number > config.conf.max_batch_requeue);
+        let may_hold = !report.prolog_failed || !has_failed_before || keeps_failing;
         if report.prolog_failed {
             self.note_fault(report.node, FaultKind::Launch, "Prolog error");
             self.drain_after_job(report.node, report.sluid, FaultKind::Launch, "Prolog error");

@@ -69,7 +69,6 @@ fn a_restart_does_not_wait_for_the_node_and_a_resume_ends_the_pause() {
     let sluid = fail_prolog(&mut site, resuming(1));
     site.schedule();
     assert_eq!(site.nodes_of(sluid), [4]);
-    site.set_state(3, "DRAIN");
     site.set_state(3, "RESUME");
     let named = site.start(on_n4());
     assert_eq!(site.nodes_of(named), [3]);
