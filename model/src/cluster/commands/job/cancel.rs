@@ -138,7 +138,11 @@ impl Cluster {
             self.edit_job_and_spec(sluid, |_, spec| spec.admin_comment.clone_from(comment));
         }
         if let Some(step_id) = command.step_id {
-            return self.signal_one_step(origin, &job, step_id, command.signal, command.signal == 0);
+            self.signal_one_step(origin, &job, step_id, command.signal, command.signal == 0)?;
+            if step_id == StepId::BATCH.0 {
+                self.note_stop_signal(&job, command.signal);
+            }
+            return Ok(());
         }
         if is_signal(command) {
             return self.signal_job(origin, &job, command);
@@ -156,10 +160,6 @@ impl Cluster {
         if job.state() == JobState::Pending {
             return Err(errno::ESLURM_JOB_PENDING.into());
         }
-        if matches!(command.signal, SIGTERM | SIGKILL) && job.recovers() && self.has(Feature::StoppedRuns) {
-            let now_ms = self.now_ms();
-            self.edit_attempt(job.sluid(), |attempt| attempt.stop_signal_ms = now_ms);
-        }
         for step_id in job.steps_to_signal() {
             let is_batch = step_id == StepId::BATCH;
             let wanted = match () {
@@ -171,9 +171,17 @@ impl Cluster {
             if wanted {
                 let batch_only = is_batch && !command.full;
                 self.add_signal(job.sluid(), step_id, PendingSignal { batch_only, ..sent_by(origin, command.signal) })?;
+                self.note_stop_signal(job, command.signal);
             }
         }
         Ok(())
+    }
+
+    fn note_stop_signal(&mut self, job: &Job, signal: u32) {
+        if matches!(signal, SIGTERM | SIGKILL) && job.recovers() && self.has(Feature::StoppedRuns) {
+            let now_ms = self.now_ms();
+            self.edit_attempt(job.sluid(), |attempt| attempt.stop_signal_ms = now_ms);
+        }
     }
 
     pub(crate) fn signal_step(&mut self, origin: &Origin, command: &SignalStep) -> CommandResult {

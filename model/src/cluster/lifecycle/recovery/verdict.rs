@@ -26,11 +26,7 @@ impl Cluster {
         if !self.has(Feature::JobRecovery) || ending.is_unknown || job.is_external() {
             return ending;
         }
-        if self.was_stopped(attempt, ending) {
-            self.forget_interruption(sluid);
-            return ending;
-        }
-        let resumes = job.spec().auto_resume && job.may_requeue();
+        let resumes = job.spec().auto_resume && job.may_requeue() && !self.was_stopped(attempt, ending);
         let covers_all_failures = resumes && self.has(Feature::RestartPauses);
         let ending = if covers_all_failures { with_failure_of_last_step(&job, attempt, ending) } else { ending };
         // For example, the file system of the job's output is away.
@@ -56,7 +52,7 @@ impl Cluster {
         Ending { is_provisional, requeue: ending.requeue || (resumes && job.has_restarts_left()), ..ending }
     }
 
-    /// Whether the script has ended through `scancel --signal` with TERM or KILL.
+    /// Whether the script has ended through `scancel --signal` with TERM or KILL. The fault of a node still restarts it.
     fn was_stopped(&self, attempt: &Attempt, ending: Ending) -> bool {
         let since_signal_ms = self.now_ms().saturating_sub(attempt.stop_signal_ms);
         ending.cause == EndCause::Exited && attempt.stop_signal_ms != 0 && since_signal_ms <= STOP_MS_MAX

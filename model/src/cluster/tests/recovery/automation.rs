@@ -140,6 +140,19 @@ fn a_run_that_ends_through_the_signal_of_scancel_does_not_restart_unless_it_had_
 }
 
 #[test]
+fn a_run_restarts_if_the_signal_has_reached_no_step_or_its_node_fails() {
+    for (full, state) in [(false, "UNDRAIN"), (true, "FAIL")] {
+        let mut site = Site::new("");
+        let sluid = site.start(resuming(1));
+        site.set_state(0, state);
+        let targets = vec![JobTarget { job_id: site.scene.job(sluid).row.job_id, ..JobTarget::default() }];
+        site.scene.client(ALICE, Body::CancelJobs(CancelJobs { targets, signal: 15, full, ..Default::default() }));
+        site.finish(sluid, FAILED);
+        assert_ne!(site.scene.job(sluid).state(), JobState::Failed, "{state}");
+    }
+}
+
+#[test]
 fn a_job_that_a_plugin_refuses_on_every_node_is_held_after_six_attempts() {
     let mut site = Site::new("");
     let sluid = site.start(plain(1));
