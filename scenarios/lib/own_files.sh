@@ -35,7 +35,7 @@ random_changes() {
   RANDOM=$seed
   for name in "${CONTROLLERS[@]}"; do
     file[$name]=100 record[$name]=100
-    cp "$DIR/state/plain/$name/seen-files" "$DIR/$name.image"
+    cp "$DIR/state/plain/$name/own-files" "$DIR/$name.image"
   done
   edit() { file[$1]=$2 && set_count "$1" "$2"; }
   put_in_force() { [ "$1" = "${versions[-1]}" ] || versions+=("$1"); }
@@ -49,13 +49,17 @@ random_changes() {
       6) must muster config rollback 1 && put_in_force 100 && done+=' rollback' ;;
       7)
         kill_daemons "$host"
-        cp "$DIR/$host.image" "$DIR/state/plain/$host/seen-files"
+        cp "$DIR/$host.image" "$DIR/state/plain/$host/own-files"
         edit "$host" 100 && record[$host]=100 && done+=" image:$host"
         start_anew "$host"
         ;;
       *)
         restart_controller "$host" && done+=" restart:$host"
-        if [[ ${record[$host]} == "${versions[-1]}" && " ${versions[*]} " != *" ${file[$host]} "* ]]; then put_in_force "${file[$host]}"; fi
+        if [[ " ${versions[*]} " == *" ${file[$host]} "* ]]; then
+          [ "${file[$host]}" = "${record[$host]}" ] || record[$host]=outdated
+        elif [ "${record[$host]}" = "${versions[-1]}" ]; then
+          put_in_force "${file[$host]}"
+        fi
         ;;
     esac
     expect "${versions[-1]}" "$(conf MaxJobCount)" "step $step of seed $seed:$done"

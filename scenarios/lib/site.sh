@@ -139,7 +139,7 @@ kill_leader() {
   kill -9 "$(cat "$DIR/run/$LEADER.pid")"
   until_true 60 "the end of $LEADER" is_gone "$LEADER" || exit 1
   # A scenario may be in the middle of an edit, which this start must not put in force.
-  rm -f "$DIR"/state/*/"$LEADER"/seen-files
+  rm -f "$DIR"/state/*/"$LEADER"/own-files
   start_controller "$LEADER"
   delay_return "$LEADER"
   echo "$LEADER" >>"$DIR/log/kills"

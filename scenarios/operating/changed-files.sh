@@ -18,7 +18,7 @@ is_quiet() { ! muster status | grep -q 'the activation'; }
 must scontrol update PartitionName=long State=DOWN MaxTime=7
 kill_daemons c3
 echo '# To do.' >"$DIR/c3/fence.conf"
-rm "$DIR/state/plain/c3/seen-files"
+rm "$DIR/state/plain/c3/own-files"
 start_anew c3
 for name in c1 c2 c3; do sed -i '/=long/s/$/ MaxTime=9/' "$DIR/$name/more.conf"; done
 restart_controller c3

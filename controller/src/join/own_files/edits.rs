@@ -8,6 +8,9 @@ use muster_dialect::conf::{self, Config, Parsed, Source, directory_of};
 use muster_proto::durable::{ConfigFiles, ConfigRow};
 use sha2::{Digest, Sha256};
 
+/// Stands in a record for a text on which no edit can build, because it is not the one in force.
+const OUTDATED: &str = "outdated";
+
 /// By path, the digest of the last text that was in force while this host had it, or else of the first one that was seen.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Record(pub(super) BTreeMap<String, String>);
@@ -43,7 +46,6 @@ impl Record {
 
     /// Records the files that are as in force. An edit that was not sent keeps the record of the text before it.
     pub(super) fn follow(&mut self, own: &ConfigFiles, in_force: &ConfigFiles) {
-        self.0.retain(|path, _| text_of(own, path).is_some() || text_in(in_force, own, path).is_some());
         for (path, digest) in Self::of(own).0 {
             if digest_in(in_force, own, &path).as_ref() == Some(&digest) {
                 self.0.insert(path, digest);
@@ -51,7 +53,11 @@ impl Record {
         }
     }
 
-    /// Call [`Record::follow`] first. A file that the host lacks is no edit.
+    pub(super) fn mark_outdated(&mut self, path: &str) {
+        self.0.insert(path.to_owned(), OUTDATED.to_owned());
+    }
+
+    /// A file that the host lacks is no edit.
     pub(super) fn edits<'a>(&self, own: &'a ConfigFiles, in_force: &'a ConfigFiles) -> Edits<'a> {
         let edited = own.iter().filter(|(path, text)| self.0.get(*path) != Some(&digest_of(text)));
         Edits { own, in_force, paths: edited.map(|(path, _)| path.to_owned()).collect() }
@@ -62,16 +68,21 @@ impl Edits<'_> {
     /// Applies the rule to each file. They count or wait together.
     pub(super) fn check(&self, record: &Record, history: &[ConfigRow]) -> Result<(), Obstacle> {
         for path in &self.paths {
+            if let Some(version) = self.version_with(path, history) {
+                return Err(Obstacle::WasInForce(path.clone(), version));
+            }
             if record.0.get(path) != digest_in(self.in_force, self.own, path).as_ref() {
                 return Err(Obstacle::OtherBase(path.clone()));
             }
-            let digest = text_of(self.own, path).map(digest_of);
-            let has_it = |files: &ConfigFiles| digest_in(files, self.own, path) == digest;
-            if let Some(row) = history.iter().rfind(|row| row.files.as_ref().is_some_and(has_it)) {
-                return Err(Obstacle::WasInForce(path.clone(), row.version));
-            }
         }
         Ok(())
+    }
+
+    /// The newest version that has the host's text of this file.
+    pub(super) fn version_with(&self, path: &str, history: &[ConfigRow]) -> Option<u64> {
+        let digest = text_of(self.own, path).map(digest_of);
+        let has_it = |files: &ConfigFiles| digest_in(files, self.own, path) == digest;
+        history.iter().rfind(|row| row.files.as_ref().is_some_and(has_it)).map(|row| row.version)
     }
 
     /// The version in force, with only the edited files replaced.

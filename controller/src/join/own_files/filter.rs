@@ -49,7 +49,11 @@ pub(super) async fn follow(requester: &Requester, own: &OwnFiles) {
     let mut submits = Submits { coming, waiting: Vec::new() };
     let path = own.path.with_file_name(JOB_SUBMIT.name);
     // This host's script before the newest save. One that has changed before the start follows the rule of a restart.
-    let mut base = script_in(&own.at_start).map(str::to_owned);
+    let mut base = match script_in(&own.at_start) {
+        Some(script) => Some(script.to_owned()),
+        // The start reads no script unless this host's slurm.conf names the plug-in.
+        None => submits.let_wait(READ_WAIT_MAX, read(&path)).await,
+    };
     let mut previous = base.clone();
     let mut refused: Option<(String, Obstacle)> = None;
     loop {

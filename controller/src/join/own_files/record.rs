@@ -7,9 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_channel::outside::Lane;
+use muster_dialect::conf::extensions::JOB_SUBMIT;
+use muster_dialect::conf::fingerprints;
 use muster_model::config::InForce;
-use muster_proto::durable::ConfigFiles;
+use muster_proto::durable::{ConfigFiles, ConfigRow};
 use muster_raft_store::StoreKind;
+use sha2::{Digest, Sha256};
 
 use super::edits::Record;
 use crate::config;
@@ -28,21 +31,30 @@ pub(crate) async fn edited_files(controller: &ControllerContext, in_force: Arc<I
     let target = path.display().to_string();
     let read = OWN_FILES.call(target, Duration::MAX, move || config::read(&path).files).await;
     let own: ConfigFiles = read.into_iter().flatten().collect();
-    let record = update(controller, &own, in_force.clone()).await;
+    let record = update(controller, &own, in_force.clone(), Vec::new()).await;
     record.edits(&own, &in_force.files).paths
 }
 
-/// Records the files of `own` that are as in force. Without a record, no file is known to be new, so all are recorded.
-pub(super) async fn update(controller: &ControllerContext, own: &ConfigFiles, in_force: Arc<InForce>) -> Record {
+/// Records the files of `own` that are as in force, and those that have returned to a text of the `history`.
+pub(super) async fn update(
+    controller: &ControllerContext,
+    own: &ConfigFiles,
+    in_force: Arc<InForce>,
+    history: Vec<ConfigRow>,
+) -> Record {
     let StoreKind::Disk(directory) = &controller.settings.store else { return Record::of(own) };
     if own.files.is_empty() {
         return Record::default();
     }
-    let (path, files) = (directory.join("seen-files"), own.clone());
+    let (path, files) = (directory.join("own-files"), own.clone());
     let target = path.display().to_string();
     let work = move || {
         let stored = load(&path);
-        let mut record = stored.clone().unwrap_or_else(|| Record::of(&files));
+        let mut record = stored.clone().unwrap_or_else(|| first_record(&path, &files));
+        let edits = record.edits(&files, &in_force.files);
+        for edited in edits.paths.iter().filter(|edited| edits.version_with(edited, &history).is_some()) {
+            record.mark_outdated(edited);
+        }
         record.follow(&files, &in_force.files);
         if stored.as_ref() != Some(&record)
             && let Err(why) = store(&path, &record)
@@ -52,6 +64,21 @@ pub(super) async fn update(controller: &ControllerContext, own: &ConfigFiles, in
         record
     };
     RECORD.call(target, Duration::MAX, work).await.unwrap_or_else(|_| Record::of(own))
+}
+
+/// Without a record, no file is known to be new. But 0.4.0 has left one digest of all files, which shows that some are.
+///
+/// Blocks: it reads that digest.
+fn first_record(path: &Path, own: &ConfigFiles) -> Record {
+    let mut by_name = fingerprints(own.iter());
+    by_name.remove(JOB_SUBMIT.name);
+    let lines: Vec<String> = by_name.iter().map(|(name, hash)| format!("{name} {hash}")).collect();
+    let digest = hex::encode(Sha256::digest(lines.join("\n")));
+    let mut record = Record::of(own);
+    if fs::read_to_string(path.with_file_name("seen-files")).is_ok_and(|earlier| earlier != digest) {
+        own.iter().for_each(|(file, _)| record.mark_outdated(file));
+    }
+    record
 }
 
 /// Blocks: it reads the file.

@@ -17,6 +17,8 @@ use super::request::{Requester, Sent};
 use crate::config;
 use crate::services::health::Witness;
 
+/// A tool may copy the version in force to this host without a restart. The next edit builds on that.
+const LOOK_AT_FILES_EVERY: Duration = Duration::from_secs(60);
 /// Files that wait are read so often, to notice that the operator has taken the change back.
 const LOOK_AT_WAITING_EVERY: Duration = Duration::from_secs(5);
 
@@ -33,7 +35,7 @@ pub(super) async fn follow(requester: &Requester, own: &OwnFiles) {
     tracing::info!("the files beside {} are compared with the version in force", own.path.display());
     loop {
         controller.health.troubles.record(Witness::Controller, CHANGED_FILES_SUBJECT, result.clone());
-        let pause = if result.is_ok() { Duration::MAX } else { LOOK_AT_WAITING_EVERY };
+        let pause = if result.is_ok() { LOOK_AT_FILES_EVERY } else { LOOK_AT_WAITING_EVERY };
         let _ = timeout(pause, controller.own_files.new_version.notified()).await;
         if let Some(in_force) = requester.member.config()
             && edited_files(controller, in_force).await.is_empty()
@@ -47,7 +49,7 @@ pub(super) async fn follow(requester: &Requester, own: &OwnFiles) {
 async fn activate(requester: &Requester, own: &ConfigFiles) -> Result<(), Obstacle> {
     loop {
         let in_force = requester.in_force().await;
-        let record = update(&requester.controller, own, in_force.clone()).await;
+        let record = update(&requester.controller, own, in_force.clone(), requester.history()).await;
         let edits = record.edits(own, &in_force.files);
         if edits.paths.is_empty() {
             return Ok(());
