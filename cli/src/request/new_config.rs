@@ -78,7 +78,7 @@ pub(crate) async fn apply_files(
 ) -> Result<(), Refusal> {
     let base = in_force(reach).await?;
     if is_copy(path) {
-        check_no_edit_waits(reach, &base, &request).await?;
+        check_no_edit_waits(reach, &base, &parse_version(&base), &request).await?;
         reporter.info(
             "this host has no files of its own, so the version in force stays: \"muster config edit\" changes it",
         );
@@ -90,7 +90,7 @@ pub(crate) async fn apply_files(
         return Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before: own.errors(), text });
     }
     if Statements::of(&own.files) == Statements::of(&texts(&base)) {
-        check_no_edit_waits(reach, &base, &request).await?;
+        check_no_edit_waits(reach, &base, &own, &request).await?;
     }
     let files: ConfigFiles = own.files.iter().cloned().collect();
     (request.source, request.base_version) = (files.root().to_owned(), base.version);
@@ -118,7 +118,7 @@ pub(crate) async fn apply_files(
 }
 
 /// Slurm's controller reads its own files. So a command that brings no change must not pass for the activation of those.
-async fn check_no_edit_waits(reach: &Reach, base: &ConfigText, request: &Reconfigure) -> Result<(), Refusal> {
+async fn check_no_edit_waits(reach: &Reach, base: &ConfigText, sent: &Parsed, request: &Reconfigure) -> Result<(), Refusal> {
     if request.force {
         return Ok(());
     }
@@ -132,7 +132,7 @@ async fn check_no_edit_waits(reach: &Reach, base: &ConfigText, request: &Reconfi
             hosts.extend(list.hosts);
         }
     }
-    match unsent_edits(&hosts, base.version) {
+    match unsent_edits(&hosts, base.version, &sent.fingerprints()) {
         Some(text) => Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before: Vec::new(), text }),
         None => Ok(()),
     }

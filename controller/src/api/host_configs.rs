@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use muster_channel::outside::Lane;
-use muster_dialect::conf::fingerprints;
+use muster_dialect::conf::{Statements, fingerprints};
 use muster_proto::wire::{HostConfig, HostConfigList, ListHostConfigs, reply};
 use tokio::time::{Instant, timeout_at};
 
@@ -30,6 +30,7 @@ impl Call<'_> {
         let read = read.unwrap_or_else(|why| Err(why.to_string()));
         let version = self.member.config().map_or(0, |config| config.version);
         let mut own = HostConfig { name: self.controller.name().to_owned(), version, ..HostConfig::default() };
+        let statements = read.as_ref().ok().map(|files| Statements::of(&files.texts()));
         match read {
             Ok(files) => {
                 let host = nix::unistd::gethostname().unwrap_or_default();
@@ -39,7 +40,9 @@ impl Call<'_> {
             Err(errors) => own.error = errors.lines().next().unwrap_or_default().to_owned(),
         }
         if let Some(in_force) = self.member.config() {
-            own.edited_files = timeout_at(deadline, edited_files(self.controller, in_force)).await.unwrap_or_default();
+            let says_the_same = statements == Some(Statements::of(&in_force.files.texts()));
+            let edited = timeout_at(deadline, edited_files(self.controller, in_force)).await.unwrap_or_default();
+            own.edited_files = if says_the_same { Vec::new() } else { edited };
         }
         Ok(HostConfigList { hosts: vec![own], silent: Vec::new() })
     }

@@ -55,9 +55,11 @@ pub fn same_files(hosts: Vec<HostConfig>, fingerprints: &BTreeMap<String, u64>) 
 }
 
 /// The error for files that bring no change to `version`, if one of these controllers has an edit that was not sent.
-pub fn unsent_edits(controllers: &[HostConfig], version: u64) -> Option<String> {
+/// `sent`: the fingerprints of these files. An edit that they contain is sent with them.
+pub fn unsent_edits(controllers: &[HostConfig], version: u64, sent: &BTreeMap<String, u64>) -> Option<String> {
     // A controller that lags takes the newest version for an edit.
     let edited = controllers.iter().filter(|host| host.version >= version && !host.edited_files.is_empty());
+    let edited = edited.filter(|host| host.fingerprints.is_empty() || !differing(host, sent).is_empty());
     let places: Vec<String> = edited.map(|host| format!("{} on {}", host.edited_files.join(", "), host.name)).collect();
     if places.is_empty() {
         return None;

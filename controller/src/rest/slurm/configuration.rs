@@ -70,7 +70,7 @@ async fn with_own_files(call: &mut RestCall) -> Result<Reconfigure, Problem> {
     let is_copy = Path::new(files.root()) == Home::of_host().conf_copy();
     let (controllers, own) = (host_configs(call).await, fingerprints(files.iter()));
     if (is_copy || own == fingerprints(base.files.iter()))
-        && let Some(why) = unsent_edits(&controllers, base.version)
+        && let Some(why) = unsent_edits(&controllers, base.version, &own)
     {
         return Err(Problem::new(errno::SLURM_ERROR, FAILED, why));
     }
