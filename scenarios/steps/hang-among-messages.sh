@@ -33,6 +33,7 @@ print("step 1", flush=True)
 while not os.path.exists("enough"):
     for _ in range(10): exchange(); time.sleep(0.1)
     if work == "file": open("checkpoint", "wb").write(bytes(2000))
+    if work == "convert": open("checkpoint", "wb").write(open("/usr/bin/python3", "rb").read(100000)[:20000])
     if work == "send": store.sendall(bytes(100))
     if work == "write": os.write(store.fileno(), bytes(100))
     if work == "print": print("step", flush=True)
@@ -42,8 +43,8 @@ start store setpriv --reuid alice /usr/bin/python3 -c 'import socket, time; serv
 watched() { as alice sbatch --parsable --hang-timeout=0:08 --wrap "$@"; }
 
 hung=("$(watched 'srun ./launcher tcp' -N2)" "$(watched './launcher pipe 2>&1 | tee log')" "$(watched './launcher tcp & wait')")
-healthy=("$(watched './launcher pipe print | grep Warning; true')")
-for work in send write file; do healthy+=("$(watched "srun ./launcher tcp $work")"); done
+healthy=("$(watched './launcher pipe print | grep Warning; true')" "$(watched 'log=$(./launcher pipe print)')")
+for work in send write convert file; do healthy+=("$(watched "srun ./launcher tcp $work")"); done
 
 for job in "${hung[@]}"; do await_state "$job" FAILED 60; done
 await 30 '*--hang-timeout has left it alone, because one of its processes still writes*' as alice muster why "${healthy[-1]}"

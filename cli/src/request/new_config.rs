@@ -118,7 +118,12 @@ pub(crate) async fn apply_files(
 }
 
 /// Slurm's controller reads its own files. So a command that brings no change must not pass for the activation of those.
-async fn check_no_edit_waits(reach: &Reach, base: &ConfigText, sent: &Parsed, request: &Reconfigure) -> Result<(), Refusal> {
+async fn check_no_edit_waits(
+    reach: &Reach,
+    base: &ConfigText,
+    sent: &Parsed,
+    request: &Reconfigure,
+) -> Result<(), Refusal> {
     if request.force {
         return Ok(());
     }

@@ -26,7 +26,8 @@ pub(super) struct Descriptors {
     pub(super) positions: BTreeSet<(PathBuf, u64)>,
     /// For each TCP connection, the bytes that were written to it.
     pub(super) sent: BTreeMap<Connection, u64>,
-    pub(super) listening_ports: Vec<u16>,
+    /// The pipes from which it can read, as `/proc` names them.
+    pub(super) inputs: Vec<PathBuf>,
 }
 
 /// The two ends of a TCP connection.
@@ -50,6 +51,10 @@ impl Descriptors {
             let Some((number, target)) = number.zip(fs::read_link(entry.path()).ok()) else { continue };
             if target.is_relative() {
                 all.has_channel |= number > libc::STDERR_FILENO;
+                // The mode of the link is that of the descriptor.
+                if entry.metadata().is_ok_and(|link| link.mode() & (libc::S_IRUSR | libc::S_IWUSR) == libc::S_IRUSR) {
+                    all.inputs.push(target.clone());
+                }
             } else if let Some(position) = write_position(pid, number, &target) {
                 all.positions.insert((target, position));
                 continue;
@@ -80,10 +85,8 @@ impl Descriptors {
         let Some(sent) = bytes_written(&socket) else { return };
         let socket = TcpStream::from(socket);
         let plain = |address: SocketAddr| SocketAddr::new(address.ip().to_canonical(), address.port());
-        match (socket.local_addr(), socket.peer_addr()) {
-            (Ok(own), Ok(peer)) => drop(self.sent.insert(Connection { own: plain(own), peer: plain(peer) }, sent)),
-            (Ok(own), Err(_)) => self.listening_ports.push(own.port()),
-            (Err(_), _) => {}
+        if let (Ok(own), Ok(peer)) = (socket.local_addr(), socket.peer_addr()) {
+            self.sent.insert(Connection { own: plain(own), peer: plain(peer) }, sent);
         }
     }
 }

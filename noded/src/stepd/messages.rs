@@ -5,12 +5,17 @@
 //! are seen again: on a connection within the job, or as bytes that the step has read.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use super::descriptors::{Connection, Descriptors};
 
-/// More bytes between two readings are data, which could hide the write of a checkpoint.
-const MESSAGE_BYTES_MAX: u64 = 1 << 20;
-/// Another host may be a node of the job. If only send(2) was used, fewer bytes between two readings may be its heartbeats.
+/// Bytes between two readings that may have gone through pipes. What the step has read beyond that is input from files.
+const PIPED_BYTES_MAX: u64 = 4 << 10;
+/// Beyond so many bytes of messages, the counters have to agree. Otherwise send(2) could hide the write of a checkpoint.
+const SMALL_BYTES_MAX: u64 = 1 << 20;
+/// They agree if they differ by at most one such part.
+const TOLERANCE_PART: u64 = 16;
+/// If only send(2) was used, fewer bytes to another host between two readings are the heartbeats of a monitor.
 const UPLOAD_BYTES_MIN: u64 = 16 << 10;
 
 /// The counters of one process, from its start.
@@ -32,7 +37,8 @@ pub(super) struct Peers(BTreeMap<Connection, bool>);
 
 impl Peers {
     /// `processes`: those of the step, by pid. Other steps are searched only for a connection that is new.
-    pub(super) fn find(processes: &[(i32, &Descriptors)], before: &Self) -> Self {
+    /// `nodes`: the addresses of the job's nodes.
+    pub(super) fn find(processes: &[(i32, &Descriptors)], before: &Self, nodes: &BTreeSet<IpAddr>) -> Self {
         let own_ends = |all: &mut dyn Iterator<Item = &Descriptors>| {
             let mut ends = BTreeSet::new();
             ends.extend(all.flat_map(|open| open.sent.keys()).map(|it| Connection { own: it.peer, peer: it.own }));
@@ -43,15 +49,17 @@ impl Peers {
         let mut peers = Self::default();
         for (pid, open) in processes {
             for connection in open.sent.keys() {
-                let is_accepted = !is_local(connection) && open.listening_ports.contains(&connection.own.port());
-                let search = || {
+                let is_own = if !is_local(connection) {
+                    nodes.contains(&connection.peer.ip())
+                } else if within_step.contains(connection) {
+                    true
+                } else if let Some(known) = before.0.get(connection) {
+                    *known
+                } else {
                     within_job
                         .get_or_insert_with(|| own_ends(&mut Descriptors::of_job(*pid).iter()))
                         .contains(connection)
                 };
-                let is_own = is_accepted
-                    || within_step.contains(connection)
-                    || before.0.get(connection).copied().unwrap_or_else(search);
                 peers.0.insert(*connection, is_own);
             }
         }
@@ -60,10 +68,17 @@ impl Peers {
 }
 
 impl Traffic {
+    /// Whether the process has sent bytes since `before` to another host that is not known as a node of the job.
+    pub(super) fn sends_to_unknown_host(&self, before: &Self, peers: &Peers) -> bool {
+        let mut active =
+            self.open.sent.iter().filter(|(connection, sent)| before.open.sent.get(connection) != Some(sent));
+        active.any(|(connection, _)| !is_local(connection) && peers.0.get(connection) != Some(&true))
+    }
+
     /// Whether the process has written more than messages since `before`. `step_read`: the bytes that the step has read meanwhile.
     pub(super) fn shows_life(&mut self, before: &Self, peers: &Peers, step_read: u64) -> bool {
         let written = self.written.saturating_sub(before.written);
-        let mut messages = if self.open.has_channel { step_read } else { 0 };
+        let mut messages = if self.open.has_channel { step_read.min(PIPED_BYTES_MAX) } else { 0 };
         for (connection, sent) in &self.open.sent {
             let bytes = sent.saturating_sub(before.open.sent.get(connection).copied().unwrap_or(0));
             if peers.0.get(connection) == Some(&true) {
@@ -72,12 +87,14 @@ impl Traffic {
                 return true;
             }
         }
-        if messages > MESSAGE_BYTES_MAX {
-            return written != 0;
-        }
         self.credit = messages.saturating_sub(written);
         let has_stored = self.stored != before.stored || !self.open.positions.is_subset(&before.open.positions);
-        written != 0 && (has_stored || written > messages + before.credit)
+        let is_explained = if messages > SMALL_BYTES_MAX {
+            written.abs_diff(messages) <= messages / TOLERANCE_PART
+        } else {
+            written <= messages + before.credit
+        };
+        written != 0 && (has_stored || !is_explained)
     }
 }
 

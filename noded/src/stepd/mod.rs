@@ -28,6 +28,7 @@ mod epilog;
 mod freeze;
 mod guard;
 mod idle;
+mod job_nodes;
 mod launch;
 mod lease;
 mod memory;

@@ -9,6 +9,7 @@ use std::os::unix::fs::MetadataExt;
 use nix::libc;
 use tokio::time::Instant;
 
+use super::job_nodes::JobNodes;
 use super::state::StepState;
 use super::writers::{Sign, Writers};
 use crate::containment::proc_files;
@@ -26,6 +27,7 @@ pub(crate) struct Progress {
     /// Its owner has sent SIGSTOP, and no SIGCONT since.
     is_stopped: Cell<bool>,
     seen: RefCell<Signs>,
+    nodes: JobNodes,
 }
 
 /// Everything that changes with progress.
@@ -54,6 +56,7 @@ impl Progress {
             active_at: now,
             is_stopped: Cell::new(false),
             seen: RefCell::default(),
+            nodes: JobNodes::default(),
         }
     }
 
@@ -64,7 +67,8 @@ impl Progress {
         let paths = self.paths(state);
         let is_batch = state.is_batch;
         let peers = self.seen.borrow().writers.peers.clone();
-        match proc_files::bounded(move || (Writers::read(members, is_batch, &peers), last_change(&paths))) {
+        let nodes = self.nodes.addresses();
+        match proc_files::bounded(move || (Writers::read(members, is_batch, &peers, &nodes), last_change(&paths))) {
             Some((writers, touched)) => self.compare(state, writers, touched),
             // What cannot be measured is no hang.
             None => self.active_at.set(now),
@@ -82,6 +86,9 @@ impl Progress {
         let frames = state.outbox.last_seq();
         let has_signalled = touched != seen.touched || frames != seen.frames || self.is_stopped.get();
         let sign = writers.sign_since(&seen.writers);
+        if writers.sends_to_unknown_host(&seen.writers) {
+            self.nodes.look_up_more(&state.launch);
+        }
         match if has_signalled { Sign::Progress } else { sign } {
             Sign::Progress => self.restart(),
             // A program that touches the progress file again and again has said what counts.

@@ -13,6 +13,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
+use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -63,7 +64,7 @@ pub(super) struct Writers {
 struct Writer {
     /// `None`: its counters cannot be read.
     traffic: Option<Traffic>,
-    /// What its standard input and output are, as `/proc` names them.
+    /// What its standard output and error are, as `/proc` names them.
     streams: [PathBuf; 2],
     is_background: bool,
     /// Its standard output is a pipe or a device that the supervisor does not read, so only `traffic` shows it.
@@ -71,7 +72,12 @@ struct Writer {
 }
 
 impl Writers {
-    pub(super) fn read(mut members: Vec<Process>, is_batch: bool, known_peers: &Peers) -> Self {
+    pub(super) fn read(
+        mut members: Vec<Process>,
+        is_batch: bool,
+        known_peers: &Peers,
+        nodes: &BTreeSet<IpAddr>,
+    ) -> Self {
         members.retain(|member| !member.is_zombie());
         // Parents come before their children.
         members.sort_by_key(|member| (member.started, member.pid));
@@ -95,7 +101,7 @@ impl Writers {
                 open.push((*pid, &traffic.open));
             }
         }
-        all.peers = Arc::new(Peers::find(&open, known_peers));
+        all.peers = Arc::new(Peers::find(&open, known_peers, nodes));
         all
     }
 
@@ -119,8 +125,8 @@ impl Writers {
             self.positions.extend(positions.into_iter().flatten().filter(|position| *position != 0));
         }
         // Reading the link does not touch the file.
-        let streams = ["fd/0", "fd/1"].map(|file| link(member.pid, file).unwrap_or_default());
-        let output = &streams[1];
+        let streams = ["fd/1", "fd/2"].map(|file| link(member.pid, file).unwrap_or_default());
+        let output = &streams[0];
         let has_hidden_output = (output.is_relative() || output.starts_with("/dev")) && !own_pipes.contains(output);
         self.processes.insert(member.pid, Writer { traffic, streams, is_background, has_hidden_output });
     }
@@ -130,22 +136,23 @@ impl Writers {
         let of_background = self.sign_of_background(cpu_ms * BUSY_PART > self.at_ms.saturating_sub(before.at_ms));
         let new = Traffic::default();
         let traffic_before = |pid: &i32| before.processes.get(pid).and_then(|it| it.traffic.as_ref()).unwrap_or(&new);
-        // What a filter such as tee or grep has read is output, and no message.
-        let (mut step_read, mut filtered) = (0, Vec::new());
+        // What tee, grep or a driver has read from the standard output or error of a process is no message.
+        let (mut step_read, mut drained) = (0, BTreeSet::new());
         for (pid, writer) in &self.processes {
             let Some(traffic) = &writer.traffic else { continue };
             let read = traffic.read.saturating_sub(traffic_before(pid).read);
             if traffic.open.has_channel {
                 step_read += read;
-            } else if read != 0 && writer.streams[0].is_relative() {
-                filtered.push(writer.streams[0].clone());
+            }
+            if read != 0 {
+                drained.extend(traffic.open.inputs.iter().cloned());
             }
         }
         let mut strongest = if self.positions.is_subset(&before.positions) { Sign::None } else { Sign::Progress };
         for (pid, writer) in &mut self.processes {
             let shows_life = writer.traffic.as_mut().map(|traffic| {
-                let has_output =
-                    traffic.written != traffic_before(pid).written && filtered.contains(&writer.streams[1]);
+                let is_read = writer.streams.iter().any(|stream| drained.contains(stream));
+                let has_output = is_read && traffic.written != traffic_before(pid).written;
                 traffic.shows_life(traffic_before(pid), &self.peers, step_read) || has_output
             });
             let sign = match shows_life {
@@ -158,6 +165,13 @@ impl Writers {
             strongest = strongest.max(sign);
         }
         strongest
+    }
+
+    pub(super) fn sends_to_unknown_host(&self, before: &Self) -> bool {
+        self.processes.iter().any(|(pid, writer)| {
+            let earlier = before.processes.get(pid).and_then(|it| it.traffic.as_ref());
+            writer.traffic.as_ref().zip(earlier).is_some_and(|(now, then)| now.sends_to_unknown_host(then, &self.peers))
+        })
     }
 
     fn sign_of_background(&self, is_busy: bool) -> Sign {
