@@ -89,6 +89,7 @@ fn settings(name: &str, address: &str, store: PathBuf, files: ConfigFiles) -> Se
         snapshot_every: None,
         feature_level_max: None,
         try_start: None,
+        is_inside: false,
         fallback: None,
     }
 }

@@ -68,6 +68,8 @@ pub struct Settings {
     pub try_start: Option<TryStart>,
     /// `None`: this controller uses the settings of authentication and TLS that its configuration has.
     pub fallback: Option<Fallback>,
+    /// It runs for `muster inside`.
+    pub is_inside: bool,
 }
 
 /// Checks that this controller could start with the files of a version. It may block. The error is for the operator.

@@ -195,6 +195,7 @@ impl World {
             snapshot_every: (!shape.crowd).then_some(SNAPSHOT_EVERY),
             feature_level_max: self.shape.upgrades().then(|| self.changes.level(&name)),
             try_start: None,
+            is_inside: false,
             fallback: None,
         };
         let users = Arc::new(site::users(&self.shape));

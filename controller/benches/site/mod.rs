@@ -45,6 +45,7 @@ pub(crate) async fn start(directory: &Path, lines: &str) -> Result<Controller> {
         snapshot_every: None,
         feature_level_max: None,
         try_start: None,
+        is_inside: false,
         fallback: None,
     };
     let user = |name: &str, uid| User {

@@ -36,7 +36,10 @@ impl Call<'_> {
             self.check_array_tasks(spec)?;
         }
         name_cpu_frequency(&mut job);
-        job.spec.iter_mut().chain(&mut job.components).for_each(|it| self.expand_job_lists(it));
+        for spec in job.spec.iter_mut().chain(&mut job.components) {
+            self.expand_job_lists(spec);
+            self.create_site_names(spec).await;
+        }
         if !self.has(Feature::SpecResources) {
             // Older releases ran such a job without these options, so an upgrade must not refuse it.
             job.spec.iter_mut().chain(&mut job.components).for_each(|it| it.request.clear_spec_options());
@@ -109,7 +112,10 @@ impl Call<'_> {
         }
         let mut update = Box::pin(self.filter_update(UpdateJob { filtered: None, ..update })).await?;
         update.spec.iter().try_for_each(check_name)?;
-        update.spec.iter_mut().for_each(|it| self.expand_job_lists(it));
+        if let Some(spec) = &mut update.spec {
+            self.expand_job_lists(spec);
+            self.create_site_names(spec).await;
+        }
         let message = update.filtered.clone().unwrap_or_default().message;
         self.check_shrink(&update).await.map_err(|refusal| with_message(refusal, &message))?;
         self.change(command::Body::UpdateJob(update)).await.map_err(|refusal| with_message(refusal, &message))

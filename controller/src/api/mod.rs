@@ -44,6 +44,7 @@ mod serve;
 mod server;
 mod shutdown;
 mod site_limits;
+mod site_names;
 mod snapshot;
 mod start_trial;
 mod state_check;

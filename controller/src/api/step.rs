@@ -92,6 +92,7 @@ impl Call<'_> {
         if !self.has(Feature::FilesOfSrun) {
             spec.srun_files = None;
         }
+        self.create_excluded_nodes(&spec.excluded_nodes).await;
         let long = take_program(&mut spec)?;
         let (environment, reference) = self.store_blob(owner, request.environment, Purpose::Step).await?;
         spec.exec.environment = reference.or(spec.exec.environment);

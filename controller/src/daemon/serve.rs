@@ -84,6 +84,7 @@ fn settings(plan: &Plan, raft: Handle, listings: Handle) -> Settings {
         programs: Arc::new(muster_controller::Processes),
         fence_agents: Arc::new(ProcessAgents),
         home: None,
+        is_inside: muster_channel::inside_folder().is_some(),
         own_uid: nix::unistd::geteuid().as_raw(),
         timers: plan.timers.clone(),
         raft_runtime: Some(raft),

@@ -85,6 +85,7 @@ pub(crate) fn settings(name: &str, disk: &MemoryDisk, controllers: Vec<String>) 
         snapshot_every: None,
         feature_level_max: None,
         try_start: None,
+        is_inside: false,
         fallback: None,
     }
 }

@@ -3,6 +3,8 @@
 use std::net::IpAddr;
 use std::path::Path;
 
+use muster_dialect::hostlist;
+
 use super::messages::{Files, Report};
 use super::outer_job::{OuterJob, Share};
 use crate::connect::{host_name, own_name};
@@ -17,19 +19,8 @@ const RANGES_PER_STEP: u64 = 7_919;
 
 /// A lost node has killed its jobs after this lease, so they can run again without an administrator.
 const FENCE_CONF: &str = "ProofOfDeath=lease LeaseSec=60\n";
-const JOB_SUBMIT_LUA: &str = "\
--- Any partition, QOS and reservation mean the nodes of the outer job.
-function slurm_job_submit(job)
-  job.partition = ''
-  job.qos = ''
-  job.reservation = ''
-  return slurm.SUCCESS
-end
-
-function slurm_job_modify()
-  return slurm.SUCCESS
-end
-";
+/// Room for the nodes that stand for the site's excluded nodes and features.
+const OUTSIDE_NODES_MAX: usize = 4_096;
 
 pub(super) struct Layout<'a> {
     job: Option<&'a OuterJob>,
@@ -74,7 +65,6 @@ impl<'a> Layout<'a> {
         let mut files = Files::from([
             ("slurm.conf".to_owned(), self.settings(folder, ports) + &self.resources()),
             ("slurm.key".to_owned(), hex::encode(rand::random::<[u8; 32]>())),
-            ("job_submit.lua".to_owned(), JOB_SUBMIT_LUA.to_owned()),
         ]);
         if self.nodes.len() > 1 {
             files.insert("fence.conf".to_owned(), FENCE_CONF.to_owned());
@@ -92,6 +82,7 @@ impl<'a> Layout<'a> {
         let binding = if self.nodes.iter().all(|node| node.report.is_bound) { "affinity" } else { "none" };
         let memory =
             self.nodes.iter().map(|node| node.memory_mib() / node.report.cpus.max(1)).min().unwrap_or(0).max(1);
+        let node_count = self.nodes.len() + OUTSIDE_NODES_MAX;
         format!(
             "\
 # Written by muster inside.
@@ -122,7 +113,7 @@ SelectTypeParameters=CR_Core_Memory
 DefMemPerCPU={memory}
 GresTypes=gpu
 SchedulerParameters=requeue_delay=1
-JobSubmitPlugins=lua
+MaxNodeCount={node_count}
 EnforcePartLimits=ALL
 MailProg=/bin/true
 FirstJobId={first_id}
@@ -143,7 +134,8 @@ MaxArraySize=1000001
         }
         lines.extend(self.nodes.iter().map(Node::line));
         let partition = self.job.and_then(|job| job.partition.as_deref()).unwrap_or("debug");
-        lines.push(format!("PartitionName={partition} Nodes=ALL Default=YES\n"));
+        let names = hostlist::fold(&Vec::from_iter(self.nodes.iter().map(|node| &node.report.node)));
+        lines.push(format!("PartitionName={partition} Nodes={names} Default=YES\n"));
         lines.join("\n")
     }
 }
@@ -166,6 +158,9 @@ impl Node {
         }
         if let Some(features) = &self.share.features {
             words.push(format!("Features={features}"));
+        }
+        if let Some(mib) = &self.share.tmp_disk_mib {
+            words.push(format!("TmpDisk={mib}"));
         }
         words.join(" ")
     }

@@ -1,7 +1,7 @@
 //! What the outer system's `scontrol` says about the job in which `muster inside` runs.
 
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::Stdio;
 use std::time::Duration;
 
@@ -11,18 +11,22 @@ use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 
 use super::super::links::failure_at;
 use super::environment::outer_command;
+use crate::connect::own_name;
 
 /// The time between two questions for the job's nodes and time limit.
 const POLL_INTERVAL: Duration = Duration::from_secs(30);
 /// Longer than the failover of a Slurm with default settings, for which its `scontrol` waits.
 const ANSWER_WITHIN: Duration = Duration::from_secs(300);
+/// The cluster can do without the list of the user's accounts.
+const ACCOUNTS_WITHIN: Duration = Duration::from_secs(3);
 /// The cluster ends so many seconds before the time limit, or a quarter of a short limit before it.
 const MARGIN_S: u64 = 30;
 
 pub(super) struct OuterJob {
     pub(super) id: u32,
     pub(super) partition: Option<String>,
-    pub(super) account: Option<String>,
+    /// That of the job comes first. The user's others follow, as far as the outer system names them.
+    pub(super) accounts: Vec<String>,
     pub(super) licenses: Option<String>,
     /// By the names of the nodes.
     pub(super) shares: BTreeMap<String, Share>,
@@ -40,6 +44,7 @@ pub(super) struct Share {
     pub(super) gpu_type: Option<String>,
     pub(super) address: Option<String>,
     pub(super) features: Option<String>,
+    pub(super) tmp_disk_mib: Option<String>,
 }
 
 impl OuterJob {
@@ -60,7 +65,15 @@ impl OuterJob {
             if let Some(share) = field(line, "NodeName").and_then(|name| job.shares.get_mut(&name)) {
                 share.address = field(line, "NodeAddr");
                 share.features = field(line, "ActiveFeatures");
+                share.tmp_disk_mib = field(line, "TmpDisk");
             }
+        }
+        if !job.accounts.is_empty() {
+            let user = format!("user={}", own_name());
+            let listed = ask("sacctmgr", &["-nP", "show", "assoc", &user, "format=account"], ACCOUNTS_WITHIN).await;
+            let others = BTreeSet::from_iter(listed.unwrap_or_default().lines().map(str::to_owned));
+            let own = job.accounts[0].clone();
+            job.accounts.extend(others.into_iter().filter(|account| *account != own));
         }
         Ok(Some(job))
     }
@@ -112,7 +125,7 @@ impl OuterJob {
         Some(Self {
             id,
             partition: field(record, "Partition"),
-            account: field(record, "Account"),
+            accounts: Vec::from_iter(field(record, "Account")),
             licenses: field(record, "LicensesAlloc").or_else(|| field(record, "Licenses")),
             shares,
             deadline: Cell::new(left_s.map(|left| Instant::now() + Duration::from_secs(left))),
@@ -138,17 +151,18 @@ impl Share {
 }
 
 async fn scontrol(words: &[&str]) -> Result<String, String> {
-    let output = outer_command("scontrol").args(words).stdin(Stdio::null()).kill_on_drop(true).output();
-    let Ok(output) = timeout(ANSWER_WITHIN, output).await else {
-        return Err(format!("scontrol {} has not answered in {} seconds", words.join(" "), ANSWER_WITHIN.as_secs()));
+    ask("scontrol", words, ANSWER_WITHIN).await
+}
+
+async fn ask(program: &str, words: &[&str], limit: Duration) -> Result<String, String> {
+    let line = format!("{program} {}", words.join(" "));
+    let output = outer_command(program).args(words).stdin(Stdio::null()).kill_on_drop(true).output();
+    let Ok(output) = timeout(limit, output).await else {
+        return Err(format!("{line} has not answered in {} seconds", limit.as_secs()));
     };
-    let output = output.map_err(failure_at("scontrol".as_ref()))?;
+    let output = output.map_err(failure_at(program.as_ref()))?;
     if !output.status.success() {
-        return Err(format!(
-            "scontrol {} failed: {}",
-            words.join(" "),
-            String::from_utf8_lossy(&output.stderr).trim_end()
-        ));
+        return Err(format!("{line} failed: {}", String::from_utf8_lossy(&output.stderr).trim_end()));
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }

@@ -57,7 +57,7 @@ async fn found(layout: &Layout<'_>, folder: &Folder, processes: &mut Processes) 
 
 async fn complete(job: Option<&OuterJob>, layout: &Layout<'_>, processes: &mut Processes) -> Result<(), String> {
     // No job needs an account here, but tools such as Snakemake look theirs up.
-    if let Some(account) = job.and_then(|job| job.account.as_deref()).filter(|account| *account != "root") {
+    for account in job.iter().flat_map(|job| &job.accounts).filter(|account| *account != "root") {
         processes.run(&["sacctmgr", "-i", "add", "account", &format!("name={account}")]).await?;
         let user = format!("name={}", own_name());
         processes.run(&["sacctmgr", "-i", "add", "user", &user, &format!("account={account}")]).await?;
