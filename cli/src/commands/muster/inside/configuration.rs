@@ -5,7 +5,9 @@ use std::path::Path;
 
 use muster_dialect::hostlist;
 
+use super::memory;
 use super::messages::{Files, Report};
+use super::options::Options;
 use super::outer_job::{OuterJob, Share};
 use crate::connect::{host_name, own_name};
 
@@ -39,19 +41,31 @@ struct Node {
     report: Report,
     share: Share,
     address: String,
+    /// For inner jobs.
+    memory_mib: u64,
 }
 
 impl<'a> Layout<'a> {
-    pub(super) fn new(job: Option<&'a OuterJob>, reports: Vec<Report>, controllers: usize) -> Result<Self, String> {
+    pub(super) fn new(job: Option<&'a OuterJob>, reports: Vec<Report>, options: &Options<'_>) -> Result<Self, String> {
         let is_local = matches!(&reports[..], [only] if job.is_none() || is_own_node(only));
         let mut nodes = Vec::new();
         for report in reports {
             let share = job.and_then(|job| job.shares.get(&report.node)).cloned().unwrap_or_default();
             let address =
                 if is_local { "127.0.0.1" } else { share.address.as_deref().unwrap_or(&report.host) }.to_owned();
-            nodes.push(Node { report, share, address });
+            let memory_mib = if share.memory_mib == 0 { report.host_memory_mib } else { share.memory_mib };
+            nodes.push(Node { report, share, address, memory_mib });
         }
-        Ok(Self { job, controllers: place_controllers(&nodes, controllers)?, nodes })
+        let controllers = place_controllers(&nodes, options.controllers)?;
+        for Node { report, memory_mib, .. } in &mut nodes {
+            let has_controller = controllers.iter().any(|it| it.node.as_ref() == Some(&report.node));
+            *memory_mib = if is_local || is_own_node(report) || has_controller {
+                memory::beside_command(*memory_mib, report.cpus, options.own_mib)?
+            } else {
+                memory::beside_node_daemon(*memory_mib, report.cpus)
+            };
+        }
+        Ok(Self { job, nodes, controllers })
     }
 
     /// The outer job and step, which tell this cluster from others. Outside a job, the pid stands for the job.
@@ -80,8 +94,7 @@ impl<'a> Layout<'a> {
             LOWEST_JOB_ID + (u64::from(job) + u64::from(step) * RANGES_PER_STEP) % RANGES * IDS_PER_RANGE + 1;
         // Where the outer system has not said which CPUs are the job's, a binding would choose those of other jobs.
         let binding = if self.nodes.iter().all(|node| node.report.is_bound) { "affinity" } else { "none" };
-        let memory =
-            self.nodes.iter().map(|node| node.memory_mib() / node.report.cpus.max(1)).min().unwrap_or(0).max(1);
+        let memory = self.nodes.iter().map(|node| node.memory_mib / node.report.cpus.max(1)).min().unwrap_or(0).max(1);
         let node_count = self.nodes.len() + OUTSIDE_NODES_MAX;
         format!(
             "\
@@ -141,15 +154,11 @@ MaxArraySize=1000001
 }
 
 impl Node {
-    fn memory_mib(&self) -> u64 {
-        if self.share.memory_mib == 0 { self.report.host_memory_mib } else { self.share.memory_mib }
-    }
-
     fn line(&self) -> String {
         let Report { node, port, cpus, gpus, .. } = &self.report;
         let mut words = vec![
             format!("NodeName={node} NodeAddr={} Port={port}", self.address),
-            format!("Sockets=1 CoresPerSocket={cpus} RealMemory={}", self.memory_mib()),
+            format!("Sockets=1 CoresPerSocket={cpus} RealMemory={}", self.memory_mib),
         ];
         match &self.share.gpu_type {
             _ if *gpus == 0 => {}

@@ -130,7 +130,7 @@ impl Coordinator<'_> {
 
     /// Returns the file for the table of the jobs.
     async fn start_cluster(&mut self) -> Result<PathBuf, String> {
-        let starting = start(self.job, self.options.controllers, self.folder, &mut self.processes, &mut self.starters);
+        let starting = start(self.job, self.options, self.folder, &mut self.processes, &mut self.starters);
         let Ok(layout) = timeout(START_TIMEOUT, starting).await else {
             let needs = "each node needs these programs at the same path, and must reach this host";
             return Err(format!("the cluster did not start within {} s: {needs}", START_TIMEOUT.as_secs()));

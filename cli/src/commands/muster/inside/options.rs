@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use muster_dialect::memory::parse_mib;
+
 use super::super::command_line::{Arguments, Subcommand, valued};
 use super::{coordinator, starter, table};
 
@@ -10,6 +12,7 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
         .about("COMMAND...", "run a command with a private cluster on the nodes of this job")
         .options(&[
             valued("controllers", "N", "the number of controllers: 1 or 3 (default: 1)"),
+            valued("own-mem", "SIZE", "memory for COMMAND and the controller (default: 1G, at most half of their node's)"),
             valued("sacct", "FILE", "write the table of the inner jobs to this file (default: muster-JOB.STEP.sacct)"),
             valued("tmp", "DIR", "a folder that each node has on a disk of its own (default: /tmp)"),
         ])
@@ -27,6 +30,7 @@ pub(super) struct Options<'a> {
     /// The program and its arguments.
     pub(super) command: &'a [&'a str],
     pub(super) controllers: usize,
+    pub(super) own_mib: Option<u64>,
     pub(super) sacct: Option<PathBuf>,
     pub(super) tmp: PathBuf,
 }
@@ -38,6 +42,8 @@ impl<'a> Options<'a> {
             Some("3") => 3,
             Some(_) => return Err("--controllers is 1 or 3".to_owned()),
         };
+        let own_mib = arguments.value("own-mem").map(parse_mib).transpose();
+        let own_mib = own_mib.map_err(|_| "--own-mem is a size such as 500M or 4G")?;
         let sacct = arguments.value("sacct").map(PathBuf::from);
         if let Some(path) = &sacct {
             table::check(path)?;
@@ -45,6 +51,7 @@ impl<'a> Options<'a> {
         Ok(Self {
             command: &arguments.operands,
             controllers,
+            own_mib,
             sacct,
             tmp: arguments.value("tmp").unwrap_or("/tmp").into(),
         })

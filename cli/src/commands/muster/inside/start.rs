@@ -10,6 +10,7 @@ use super::super::links::failure_at;
 use super::configuration::Layout;
 use super::folder::Folder;
 use super::messages::{Files, Setup};
+use super::options::Options;
 use super::outer_job::OuterJob;
 use super::starters::Starters;
 use crate::connect::own_name;
@@ -17,12 +18,12 @@ use crate::connect::own_name;
 /// Returns when all controllers vote and all nodes are idle.
 pub(super) async fn start<'a>(
     job: Option<&'a OuterJob>,
-    controllers: usize,
+    options: &Options<'_>,
     folder: &Folder,
     processes: &mut Processes,
     starters: &mut Starters,
 ) -> Result<Layout<'a>, String> {
-    let layout = Layout::new(job, starters.reports().await?, controllers)?;
+    let layout = Layout::new(job, starters.reports().await?, options)?;
     let setup = found(&layout, folder, processes).await;
     let setup = setup.map_err(|why| folder.with_log(&why, &layout.controllers[0].name))?;
     starters.send(&setup).await?;
