@@ -57,8 +57,10 @@ impl Plan {
         }
         let user = SlurmUser::find(&config.slurm_user)?;
         let host = name::find(&config, flags.name.as_deref())?.clone();
-        let listening =
-            ControlHost { addr: listen_host(&host.addr, AllAddresses::IfNeeded).to_owned(), ..host.clone() };
+        // The user of a private cluster cannot choose the address by which the nodes know this host.
+        let rule =
+            if muster_channel::inside_folder().is_some() { AllAddresses::Preferred } else { AllAddresses::IfNeeded };
+        let listening = ControlHost { addr: listen_host(&host.addr, rule).to_owned(), ..host.clone() };
         let keeps_privileges = user.uid.is_root() || !nix::unistd::geteuid().is_root();
         let state_dir = state_dir(&config, flags)?;
         let fallback = if is_copy(&conf_path) {

@@ -1,6 +1,7 @@
 //! The configuration of the private cluster, from the outer job and the reports of the starters.
 
-use std::net::IpAddr;
+use std::collections::BTreeSet;
+use std::net::{IpAddr, UdpSocket};
 use std::path::Path;
 
 use muster_dialect::hostlist;
@@ -183,7 +184,7 @@ fn place_controllers(nodes: &[Node], count: usize) -> Result<Vec<Controller>, St
         return Ok((1..=count).map(|number| controller(number, format!("127.0.0.{number}"), None)).collect());
     }
     let own = nodes.iter().find(|node| is_own_node(&node.report));
-    let mut all = vec![controller(1, own.map_or_else(host_name, |node| node.address.clone()), None)];
+    let mut all = vec![controller(1, own.map_or_else(|| login_address(nodes), |node| node.address.clone()), None)];
     for node in nodes {
         if all.len() < count && all.iter().all(|other| other.address != node.address) {
             all.push(controller(all.len() + 1, node.address.clone(), Some(node.report.node.clone())));
@@ -193,6 +194,16 @@ fn place_controllers(nodes: &[Node], count: usize) -> Result<Vec<Controller>, St
         return Err(format!("--controllers {count} needs a job on one host, or on at least {count}"));
     }
     Ok(all)
+}
+
+/// The address by which all nodes know this host, or else its name.
+fn login_address(nodes: &[Node]) -> String {
+    let seen = BTreeSet::from_iter(nodes.iter().map(|node| node.report.caller.as_ref()?.parse::<IpAddr>().ok()));
+    match Vec::from_iter(seen)[..] {
+        // Behind a router that translates addresses, it is not one of this host.
+        [Some(only)] if !only.is_loopback() && UdpSocket::bind((only, 0)).is_ok() => only.to_string(),
+        _ => host_name(),
+    }
 }
 
 /// Whether the coordinator runs on this node. Under `salloc`, it may run on a login host.

@@ -12,6 +12,8 @@ pub(super) type Files = BTreeMap<String, String>;
 pub(super) struct Report {
     pub(super) node: String,
     pub(super) host: String,
+    /// The address from which the outer `srun` has reached the node.
+    pub(super) caller: Option<String>,
     /// The outer step; 0 outside a job.
     pub(super) step: u32,
     pub(super) port: u16,
@@ -31,10 +33,10 @@ pub(super) struct Setup {
 
 impl Report {
     pub(super) fn line(&self) -> String {
-        let Self { node, host, step, port, cpus, is_bound, host_memory_mib, gpus } = self;
+        let Self { node, host, caller, step, port, cpus, is_bound, host_memory_mib, gpus } = self;
         format!(
             "{REPORT_PREFIX}{}\n",
-            serde_json::json!([node, host, step, port, cpus, is_bound, host_memory_mib, gpus])
+            serde_json::json!([node, host, caller, step, port, cpus, is_bound, host_memory_mib, gpus])
         )
     }
 
@@ -46,9 +48,9 @@ impl Report {
     /// `None`: the line is not from a starter.
     pub(super) fn parse(line: &str) -> Result<Option<Self>, String> {
         let Some((_, json)) = line.split_once(REPORT_PREFIX) else { return Ok(None) };
-        let (node, host, step, port, cpus, is_bound, host_memory_mib, gpus) =
+        let (node, host, caller, step, port, cpus, is_bound, host_memory_mib, gpus) =
             serde_json::from_str(json).map_err(|_| "a node could not start")?;
-        Ok(Some(Self { node, host, step, port, cpus, is_bound, host_memory_mib, gpus }))
+        Ok(Some(Self { node, host, caller, step, port, cpus, is_bound, host_memory_mib, gpus }))
     }
 }
 

@@ -84,6 +84,7 @@ fn examine_node(port: u16, gpus: &[(&str, String)]) -> Result<Report, String> {
     Ok(Report {
         node: node_name(),
         host: host_name(),
+        caller: env::var("SLURM_LAUNCH_NODE_IPADDR").ok(),
         step: number("SLURM_STEP_ID").unwrap_or(0),
         port,
         cpus: cpus.into(),
