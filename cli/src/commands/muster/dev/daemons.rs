@@ -52,6 +52,7 @@ pub(super) async fn start(daemons: &[Daemon], processes: &mut Processes) -> Resu
         }
     }
     for daemon in daemons {
+        processes.progress.waits_for(&format!("{} to listen", daemon.name));
         while TcpStream::connect(daemon.address).await.is_err() {
             processes.pause_for(&daemon.name).await?;
         }

@@ -6,6 +6,7 @@ mod daemons;
 pub(super) mod folder;
 mod options;
 pub(super) mod processes;
+pub(super) mod progress;
 mod reopen;
 mod restart;
 mod settings;
@@ -26,8 +27,6 @@ use super::command_line::Arguments;
 use super::{REPORTER, print, told};
 use crate::connect::{block_on, os_error};
 
-/// Longest start of the cluster.
-const START_TIMEOUT: Duration = Duration::from_secs(120);
 /// Time for cancelled jobs to end. Then they are killed.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -61,10 +60,9 @@ async fn serve(
     stop: impl Future<Output = ()>,
 ) -> Result<(), String> {
     tokio::pin!(stop);
+    let progress = processes.progress.clone();
     tokio::select! {
-        started = timeout(START_TIMEOUT, start_or_reopen(options, folder, processes)) => {
-            started.map_err(|_| format!("the cluster did not start within {} s", START_TIMEOUT.as_secs()))??;
-        }
+        started = progress.watch(start_or_reopen(options, folder, processes)) => started?,
         () = &mut stop => return Ok(()),
     }
     let listeners = folder.clusters().into_iter().map(restart::listen).collect::<Result<Vec<_>, _>>()?;

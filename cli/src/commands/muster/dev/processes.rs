@@ -6,6 +6,7 @@ use std::fs::{self, File};
 use std::os::unix::net::UnixStream;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::rc::Rc;
 use std::time::{Duration, Instant};
 
 use nix::sys::prctl::{set_child_subreaper, set_pdeathsig};
@@ -17,11 +18,14 @@ use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::sleep;
 
 use super::super::links::{failure_at, own_program};
+use super::progress::Progress;
 use crate::connect::os_error;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+pub(in super::super) const POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// Time for a daemon to end after SIGTERM. Then it is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(10);
+/// A command gives up on a controller that does not answer only after a longer time.
+const LONG_WAIT: Duration = Duration::from_secs(20);
 /// Packages install daemons in these folders, which the `PATH` of ordinary users lacks.
 const DAEMON_FOLDERS: [&str; 2] = ["/usr/local/sbin", "/usr/sbin"];
 /// Other variables are not passed on: `SLURM_CONF`, `SINFO_PARTITION` and the like are about another cluster.
@@ -46,6 +50,8 @@ pub(in super::super) struct Processes {
     started: BTreeMap<PathBuf, StartedDaemon>,
     /// Children from before this program was executed, such as `tee` in `muster dev > >(tee log)`.
     inherited: Vec<Pid>,
+    /// What the start of the cluster waits for.
+    pub(in super::super) progress: Rc<Progress>,
     /// Further variables for the daemons and commands.
     pub(in super::super) variables: Vec<(&'static str, String)>,
 }
@@ -76,6 +82,7 @@ impl Processes {
             daemons: JoinSet::new(),
             started: BTreeMap::new(),
             inherited: children(),
+            progress: Rc::default(),
             variables: Vec::new(),
         })
     }
@@ -93,6 +100,7 @@ impl Processes {
         command.args(["--foreground", "--force", "--key-file=munge.key", "--socket"]).arg(&socket);
         command.args(["--pid-file=run/munged.pid", "--seed-file=run/munge.seed"]);
         self.start_daemon("munged", command)?;
+        self.progress.waits_for("munged");
         while UnixStream::connect(&socket).is_err() {
             self.unless_a_daemon_ends(sleep(POLL_INTERVAL)).await?;
         }
@@ -145,6 +153,18 @@ impl Processes {
         match output.status.success() {
             true => Ok(stdout.into_owned()),
             false => Err(format!("muster {} failed: {}", words.join(" "), (stderr + stdout).trim_end())),
+        }
+    }
+
+    /// Like [`Self::run`], for a command that can be repeated. One that fails only after a long wait has met a slow daemon.
+    pub(in super::super) async fn run_patiently(&mut self, words: &[&str]) -> Result<String, String> {
+        loop {
+            let began = Instant::now();
+            let result = self.run(words).await;
+            let has_ended = self.started.values().any(|daemon| daemon.task.is_finished());
+            if result.is_ok() || has_ended || began.elapsed() < LONG_WAIT {
+                return result;
+            }
         }
     }
 
@@ -201,7 +221,7 @@ impl Processes {
         Ok(())
     }
 
-    fn log_of(&self, name: &str) -> PathBuf {
+    pub(super) fn log_of(&self, name: &str) -> PathBuf {
         self.folder.join(format!("log/{name}.log"))
     }
 

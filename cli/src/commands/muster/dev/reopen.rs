@@ -45,7 +45,8 @@ pub(super) async fn start(folder: &Folder, processes: &mut Processes) -> Result<
         processes.turn_to(&cluster);
         daemons::start(&daemons::controllers(&config).collect::<Vec<_>>(), processes).await?;
         // Only a cluster with a leader answers, and the command waits for that.
-        processes.run(&["sinfo"]).await?;
+        processes.progress.waits_for("a leader");
+        processes.run_patiently(&["sinfo"]).await?;
         daemons::start(&daemons::nodes(&config).collect::<Vec<_>>(), processes).await?;
     }
     Ok(())

@@ -1,11 +1,15 @@
 //! The order in which `muster dev` starts new clusters.
 
+use std::collections::BTreeSet;
+
 use muster_dialect::conf::AccountingStorage;
+use tokio::time::sleep;
 
 use super::configuration::DevCluster;
 use super::folder::{Folder, SECOND_CLUSTER};
 use super::options::Options;
-use super::processes::Processes;
+use super::processes::{POLL_INTERVAL, Processes};
+use super::progress::last_warning;
 use super::{daemons, reopen};
 use crate::connect::own_name;
 
@@ -34,7 +38,8 @@ async fn add_to_list(other: &DevCluster, processes: &mut Processes) -> Result<()
 /// Returns when all controllers vote, all nodes have registered, and the calling user has an account.
 async fn start_cluster(options: &Options, cluster: &DevCluster, processes: &mut Processes) -> Result<(), String> {
     (1..=options.controllers).try_for_each(|number| processes.start_controller(&format!("c{number}")))?;
-    processes.run(&["init", "--name", "c1"]).await?;
+    processes.progress.waits_for("the controller c1");
+    processes.run_patiently(&["init", "--name", "c1"]).await?;
     let config = daemons::read_config(&cluster.folder)?;
     let nodes: Vec<String> = daemons::nodes(&config).map(|node| node.name).collect();
     for name in &nodes {
@@ -44,12 +49,22 @@ async fn start_cluster(options: &Options, cluster: &DevCluster, processes: &mut 
         add_own_account(processes).await?;
     }
     for number in 2..=options.controllers {
-        processes.run(&["replica", "add", &format!("c{number}")]).await?;
+        processes.progress.waits_for(&format!("the controller c{number}"));
+        processes.run_patiently(&["replica", "add", &format!("c{number}")]).await?;
     }
     if nodes.is_empty() {
         return Ok(());
     }
-    processes.wait_for(&["sinfo", "-ah", "-n", &nodes.join(","), "-t", "unknown", "-N"], str::is_empty).await
+    loop {
+        let listed =
+            processes.run_patiently(&["sinfo", "-ahN", "-n", &nodes.join(","), "-t", "unknown", "-o", "%N"]).await?;
+        if listed.is_empty() {
+            return Ok(());
+        }
+        let missing = Vec::from_iter(BTreeSet::from_iter(listed.lines()));
+        processes.progress.waits_for_nodes(&missing, |node| last_warning(&processes.log_of(node)));
+        sleep(POLL_INTERVAL).await;
+    }
 }
 
 async fn add_own_account(processes: &mut Processes) -> Result<(), String> {

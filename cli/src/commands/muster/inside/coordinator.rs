@@ -14,6 +14,7 @@ use tokio::time::{sleep, timeout};
 
 use super::super::command_line::Arguments;
 use super::super::dev::processes::Processes;
+use super::super::dev::progress::Progress;
 use super::super::dev::stop_signal;
 use super::super::{REPORTER, told};
 use super::environment::inner_command;
@@ -27,8 +28,6 @@ use super::starters::Starters;
 use super::warnings::Warnings;
 use crate::connect::{block_on, os_error};
 
-/// The outer system may run its prolog on a node only when the first step arrives there.
-const START_TIMEOUT: Duration = Duration::from_secs(300);
 /// Time for each of the two parts of the end: that of the jobs, and that of the nodes.
 const END_TIMEOUT: Duration = Duration::from_secs(10);
 /// Time for the table of a cluster that is in no hurry. It may have a million jobs.
@@ -53,7 +52,9 @@ pub(super) fn run(arguments: &Arguments<'_>) -> u8 {
 }
 
 async fn coordinate(options: &Options<'_>, folder: &Folder) -> Result<u8, String> {
-    let job = OuterJob::find().await?;
+    let progress = Progress::default();
+    progress.waits_for("the outer scontrol");
+    let job = progress.watch(OuterJob::find()).await?;
     let job = job.as_ref();
     let stop = stop_signal()?;
     let processes = folder.processes()?;
@@ -130,12 +131,9 @@ impl Coordinator<'_> {
 
     /// Returns the file for the table of the jobs.
     async fn start_cluster(&mut self) -> Result<PathBuf, String> {
+        let progress = self.processes.progress.clone();
         let starting = start(self.job, self.options, self.folder, &mut self.processes, &mut self.starters);
-        let Ok(layout) = timeout(START_TIMEOUT, starting).await else {
-            let needs = "each node needs these programs at the same path, and must reach this host";
-            return Err(format!("the cluster did not start within {} s: {needs}", START_TIMEOUT.as_secs()));
-        };
-        let (job, step) = layout?.outer_ids();
+        let (job, step) = progress.watch(starting).await?.outer_ids();
         Ok(self.options.sacct.clone().unwrap_or_else(|| format!("muster-{job}.{step}.sacct").into()))
     }
 

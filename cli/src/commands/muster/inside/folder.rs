@@ -81,9 +81,13 @@ impl Folder {
         Ok(processes)
     }
 
+    pub(super) fn log_of(&self, daemon: &str) -> PathBuf {
+        self.path.join(format!("log/{daemon}.log"))
+    }
+
     /// Adds the end of a daemon's log to an error, because the log is removed with the folder.
     pub(super) fn with_log(&self, error: &str, daemon: &str) -> String {
-        let log = fs::read_to_string(self.path.join(format!("log/{daemon}.log"))).unwrap_or_default();
+        let log = fs::read_to_string(self.log_of(daemon)).unwrap_or_default();
         let lines: Vec<&str> = log.lines().collect();
         [&[error], &lines[lines.len().saturating_sub(LOG_LINES_MAX)..]].concat().join("\n")
     }

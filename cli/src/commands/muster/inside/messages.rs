@@ -1,9 +1,11 @@
-//! The two lines that a starter and the coordinator exchange. Both are the same program, so there are no versions.
+//! The lines that a starter and the coordinator exchange. Both are the same program, so there are no versions.
 
 use std::collections::BTreeMap;
 
 /// Begins the line of a starter. A site's task prolog can print other lines.
 const REPORT_PREFIX: &str = "muster-inside-report ";
+/// Begins a starter's answer to a further line on its input.
+const FAULT_PREFIX: &str = "muster-inside-fault ";
 
 /// Texts by their paths in the private folder.
 pub(super) type Files = BTreeMap<String, String>;
@@ -51,6 +53,23 @@ impl Report {
         let (node, host, caller, step, port, cpus, is_bound, host_memory_mib, gpus) =
             serde_json::from_str(json).map_err(|_| "a node could not start")?;
         Ok(Some(Self { node, host, caller, step, port, cpus, is_bound, host_memory_mib, gpus }))
+    }
+}
+
+/// The last warning of a node's daemon.
+pub(super) struct Fault {
+    pub(super) node: String,
+    pub(super) warning: String,
+}
+
+impl Fault {
+    pub(super) fn line(&self) -> String {
+        format!("{FAULT_PREFIX}{}\n", serde_json::json!([self.node, self.warning]))
+    }
+
+    pub(super) fn parse(line: &str) -> Option<Self> {
+        let (node, warning) = serde_json::from_str(line.split_once(FAULT_PREFIX)?.1).ok()?;
+        Some(Self { node, warning })
     }
 }
 

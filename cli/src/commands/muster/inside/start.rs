@@ -3,8 +3,11 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
+use std::time::{Duration, Instant};
 
-use super::super::dev::processes::Processes;
+use tokio::time::sleep;
+
+use super::super::dev::processes::{POLL_INTERVAL, Processes};
 use super::super::dev::reserve_port;
 use super::super::links::failure_at;
 use super::configuration::Layout;
@@ -15,6 +18,9 @@ use super::outer_job::OuterJob;
 use super::starters::Starters;
 use crate::connect::own_name;
 
+/// While nodes are missing, the starters are asked so often for the cause.
+const ASK_EVERY: Duration = Duration::from_secs(2);
+
 /// Returns when all controllers vote and all nodes are idle.
 pub(super) async fn start<'a>(
     job: Option<&'a OuterJob>,
@@ -23,19 +29,22 @@ pub(super) async fn start<'a>(
     processes: &mut Processes,
     starters: &mut Starters,
 ) -> Result<Layout<'a>, String> {
-    let layout = Layout::new(job, starters.reports().await?, options)?;
+    let layout = Layout::new(job, starters.reports(&processes.progress).await?, options)?;
     let setup = found(&layout, folder, processes).await;
     let setup = setup.map_err(|why| folder.with_log(&why, &layout.controllers[0].name))?;
     starters.send(&setup).await?;
-    tokio::select! {
-        completed = complete(job, &layout, processes) => completed?,
-        Err(why) = starters.next_report() => return Err(why),
+    add_accounts(job, processes).await?;
+    await_nodes(processes, starters).await?;
+    for controller in &layout.controllers[1..] {
+        processes.progress.waits_for(&controller.name);
+        processes.run_patiently(&["replica", "add", &controller.name]).await?;
     }
     Ok(layout)
 }
 
 /// Writes the files, and starts the controllers of this host.
 async fn found(layout: &Layout<'_>, folder: &Folder, processes: &mut Processes) -> Result<Setup, String> {
+    processes.progress.waits_for("the controller");
     let reserved = [reserve_port()?, reserve_port()?];
     let mut files = layout.files(folder.path(), reserved.each_ref().map(|(port, _)| *port));
     folder.store(&files)?;
@@ -52,22 +61,37 @@ async fn found(layout: &Layout<'_>, folder: &Folder, processes: &mut Processes) 
             processes.start_controller(&controller.name)?;
         }
     }
-    processes.run(&["init", "--name", &layout.controllers[0].name]).await?;
+    processes.run_patiently(&["init", "--name", &layout.controllers[0].name]).await?;
     Ok(Setup { files, controllers })
 }
 
-async fn complete(job: Option<&OuterJob>, layout: &Layout<'_>, processes: &mut Processes) -> Result<(), String> {
-    // No job needs an account here, but tools such as Snakemake look theirs up.
+/// No job needs an account here, but tools such as Snakemake look theirs up.
+async fn add_accounts(job: Option<&OuterJob>, processes: &mut Processes) -> Result<(), String> {
     for account in job.iter().flat_map(|job| &job.accounts).filter(|account| *account != "root") {
         processes.run(&["sacctmgr", "-i", "add", "account", &format!("name={account}")]).await?;
         let user = format!("name={}", own_name());
         processes.run(&["sacctmgr", "-i", "add", "user", &user, &format!("account={account}")]).await?;
     }
-    processes.wait_for(&["sinfo", "-h", "-o", "%T"], |states| states == "idle\n").await?;
-    for controller in &layout.controllers[1..] {
-        processes.run(&["replica", "add", &controller.name]).await?;
-    }
     Ok(())
+}
+
+async fn await_nodes(processes: &mut Processes, starters: &mut Starters) -> Result<(), String> {
+    let mut asked_at = Instant::now();
+    loop {
+        starters.check()?;
+        let listed = processes.run_patiently(&["sinfo", "-hN", "-o", "%N %T"]).await?;
+        let states = listed.lines().filter_map(|line| line.split_once(' '));
+        let missing: Vec<&str> = states.filter(|(_, state)| *state != "idle").map(|(node, _)| node).collect();
+        if missing.is_empty() {
+            return Ok(());
+        }
+        processes.progress.waits_for_nodes(&missing, |node| starters.fault_of(node));
+        if asked_at.elapsed() > ASK_EVERY {
+            starters.ask_for_faults().await?;
+            asked_at = Instant::now();
+        }
+        sleep(POLL_INTERVAL).await;
+    }
 }
 
 fn add_certificates(folder: &Path, files: &mut Files) -> std::io::Result<()> {

@@ -8,11 +8,12 @@ use tokio::task::spawn_blocking;
 
 use super::super::command_line::Arguments;
 use super::super::dev::processes::Programs;
+use super::super::dev::progress::last_warning;
 use super::super::dev::{reserve_port, stop_signal};
 use super::super::{REPORTER, print, told};
 use super::folder::Folder;
 use super::guard::run_guarded;
-use super::messages::{Report, Setup};
+use super::messages::{Fault, Report, Setup};
 use super::warnings::{Warnings, warning_line};
 use crate::connect::{block_on, host_name};
 
@@ -59,10 +60,18 @@ async fn run_daemons(folder: &Folder) -> Result<(), String> {
     drop(reservation);
     node.start_node(&report.node)?;
     let mut warnings = Warnings::catch()?;
-    let mut end_of_input = Box::pin(read_line());
+    let mut input = Box::pin(read_line());
     loop {
         tokio::select! {
-            _ = &mut end_of_input => return Ok(()),
+            line = &mut input => {
+                if line.is_none() {
+                    return Ok(());
+                }
+                input.set(read_line());
+                if let Some(warning) = last_warning(&folder.log_of(&report.node)) {
+                    print(&Fault { node: report.node.clone(), warning }.line());
+                }
+            }
             signal = warnings.next() => {
                 print(&(warning_line(signal) + "\n"));
             }

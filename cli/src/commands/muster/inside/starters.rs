@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Stdio;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use muster_dialect::hostlist;
 use nix::sys::signal::raise;
@@ -10,9 +11,10 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::process::{ChildStdin, Command};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
+use super::super::dev::progress::Progress;
 use super::super::links::{failure_at, own_program};
 use super::environment::{outer_command, remove_job_variables};
-use super::messages::{Report, Setup};
+use super::messages::{Fault, Report, Setup};
 use super::outer_job::OuterJob;
 use super::starter::SUBCOMMAND;
 use super::warnings::{WARNINGS, warning_line};
@@ -22,7 +24,10 @@ const SRUN_OPTIONS: &str = "--job-name=muster-inside --overlap --whole --mem=0 -
     --mpi=none --no-kill --kill-on-bad-exit=0 --wait=0 --export=ALL --chdir=/";
 
 pub(super) struct Starters {
-    count: usize,
+    /// Those of the outer job, or this machine.
+    nodes: Vec<String>,
+    /// By node, the last warning that [`Self::ask_for_faults`] has brought.
+    faults: Arc<Mutex<BTreeMap<String, String>>>,
     inputs: Vec<ChildStdin>,
     /// It has one report of each starter, and an error for each failure. It closes when all have ended.
     reports: UnboundedReceiver<Result<Report, String>>,
@@ -31,18 +36,20 @@ pub(super) struct Starters {
 impl Starters {
     pub(super) fn spawn(job: Option<&OuterJob>, folder: &Path) -> Result<Self, String> {
         let (sender, reports) = unbounded_channel();
-        let mut inputs = Vec::new();
+        let (mut inputs, faults) = (Vec::new(), Arc::<Mutex<BTreeMap<_, _>>>::default());
         for mut command in commands(job, &own_program()?) {
             command.arg(SUBCOMMAND).arg(folder).stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0);
             let mut child = command.spawn().map_err(failure_at(command.as_std().get_program().as_ref()))?;
             inputs.extend(child.stdin.take());
             let mut lines = BufReader::new(child.stdout.take().expect("it is piped")).split(b'\n');
-            let sender = sender.clone();
+            let (sender, faults) = (sender.clone(), faults.clone());
             muster_channel::spawn(async move {
                 while let Ok(Some(line)) = lines.next_segment().await {
                     let line = String::from_utf8_lossy(&line);
                     if let Some(signal) = WARNINGS.into_iter().find(|signal| line.ends_with(&warning_line(*signal))) {
                         _ = raise(signal);
+                    } else if let Some(Fault { node, warning }) = Fault::parse(&line) {
+                        faults.lock().unwrap_or_else(PoisonError::into_inner).insert(node, warning);
                     } else if let Some(report) = Report::parse(&line).transpose() {
                         _ = sender.send(report);
                     }
@@ -51,30 +58,45 @@ impl Starters {
                 _ = sender.send(Err("the step that starts the nodes has ended".to_owned()));
             });
         }
-        Ok(Self { count: job.map_or(1, |job| job.shares.len()), inputs, reports })
+        let nodes = job.map_or_else(|| vec!["localhost".to_owned()], |job| job.shares.keys().cloned().collect());
+        Ok(Self { nodes, faults, inputs, reports })
     }
 
     /// Waits for the report of each node.
-    pub(super) async fn reports(&mut self) -> Result<Vec<Report>, String> {
-        let mut all = Vec::new();
-        while all.len() < self.count {
-            all.push(self.next_report().await?);
+    pub(super) async fn reports(&mut self, progress: &Progress) -> Result<Vec<Report>, String> {
+        let (mut all, mut missing) = (Vec::new(), self.nodes.clone());
+        while all.len() < self.nodes.len() {
+            progress.waits_for(&format!("the outer srun to reach {}", hostlist::fold_sorted(&missing)));
+            let report = self.reports.recv().await.ok_or("all nodes have ended")??;
+            missing.retain(|node| *node != report.node);
+            all.push(report);
         }
         all.sort_by_cached_key(|report| (report.node.len(), report.node.clone()));
         Ok(all)
     }
 
-    pub(super) async fn next_report(&mut self) -> Result<Report, String> {
-        self.reports.recv().await.ok_or("all nodes have ended")?
+    /// Fails if a starter has failed since its report.
+    pub(super) fn check(&mut self) -> Result<(), String> {
+        self.reports.try_recv().map_or(Ok(()), |report| report.map(drop))
     }
 
     /// Standard input keeps the keys out of command lines, variables and shared file systems.
     pub(super) async fn send(&mut self, setup: &Setup) -> Result<(), String> {
+        self.write(&setup.line()).await
+    }
+
+    /// The answers come later.
+    pub(super) async fn ask_for_faults(&mut self) -> Result<(), String> {
+        self.write("\n").await
+    }
+
+    pub(super) fn fault_of(&self, node: &str) -> Option<String> {
+        self.faults.lock().unwrap_or_else(PoisonError::into_inner).get(node).cloned()
+    }
+
+    async fn write(&mut self, line: &str) -> Result<(), String> {
         for input in &mut self.inputs {
-            input
-                .write_all(setup.line().as_bytes())
-                .await
-                .map_err(|error| format!("cannot reach the nodes: {error}"))?;
+            input.write_all(line.as_bytes()).await.map_err(|error| format!("cannot reach the nodes: {error}"))?;
         }
         Ok(())
     }
