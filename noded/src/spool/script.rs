@@ -12,7 +12,7 @@ use rustix::fs::{XattrFlags, setxattr};
 use super::paths;
 use crate::job_user::JobUser;
 
-const NAME: &str = "slurm_script";
+pub(crate) const NAME: &str = "slurm_script";
 
 /// Path of the script, which the job sees as `$0`.
 pub(crate) fn path(spool: &Path, job_id: u32, attempt: u32) -> PathBuf {

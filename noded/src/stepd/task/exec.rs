@@ -7,12 +7,15 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 
 use muster_dialect::raw;
+use muster_dialect::shell::Shebang;
 use nix::errno::Errno;
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use nix::unistd::{AccessFlags, access, execve};
+use rustix::fs::{StatVfsMountFlags, statvfs};
 
 use super::notice;
 use crate::host::shortage;
+use crate::spool::script;
 use crate::stepd::plan::environment::{Environment, PATH_DEFAULT};
 
 /// Returns only on failure: the error's number, which Slurm uses as exit code. `virtual_limit_bytes`: 0 for no limit.
@@ -21,6 +24,10 @@ pub(super) fn execute(argv: &[String], env: &Environment, virtual_limit_bytes: u
     let Some(path) = find(program, env) else {
         notice::print(&notice::no_program(program, Errno::ENOENT.desc()));
         return Errno::ENOENT as i32;
+    };
+    let (path, argv) = match interpreter_words(&path) {
+        Some(words) => (words[0].clone(), [&words[..], &[path], &argv[1..]].concat()),
+        None => (path, argv.to_vec()),
     };
     let c_string = |text: &str| CString::new(raw::bytes(text)).ok();
     let arguments: Option<Vec<CString>> = argv.iter().map(|word| c_string(word)).collect();
@@ -34,7 +41,7 @@ pub(super) fn execute(argv: &[String], env: &Environment, virtual_limit_bytes: u
     let execute = || -> io::Result<Infallible> { Ok(execve(&path_c, &arguments, &variables)?) };
     let Err(failure) = shortage::retry_blocking(shortage::EXEC_WAIT_MAX, execute);
     let errno = failure.raw_os_error().map_or(Errno::UnknownErrno, Errno::from_raw);
-    let interpreter = interpreter(&path).filter(|_| errno == Errno::ENOENT);
+    let interpreter = shebang(&path).filter(|_| errno == Errno::ENOENT).map(|line| line.interpreter);
     notice::print(&match interpreter {
         Some(interpreter) => notice::bad_interpreter(&interpreter, errno.desc()),
         None => notice::no_program(program, errno.desc()),
@@ -64,11 +71,17 @@ fn find(program: &str, env: &Environment) -> Option<String> {
     candidates.find(is_runnable).map(raw::text_of)
 }
 
-/// The interpreter of a script that begins with `#!`.
-fn interpreter(program: &str) -> Option<String> {
-    let mut head = [0u8; 256];
+/// The words that run a script which Linux cannot start, or which would lose the private cluster.
+fn interpreter_words(program: &str) -> Option<Vec<String>> {
+    let is_batch_script = program.rsplit('/').next() == Some(script::NAME);
+    let is_noexec = is_batch_script && statvfs(program).is_ok_and(|it| it.f_flag.contains(StatVfsMountFlags::NOEXEC));
+    let inside =
+        muster_channel::inside_folder().and_then(|folder| shebang(program)?.words_inside(&folder.to_string_lossy()));
+    inside.or_else(|| if is_noexec { shebang(program).map(|line| line.words()) } else { None })
+}
+
+fn shebang(program: &str) -> Option<Shebang> {
+    let mut head = [0u8; Shebang::BYTES_MAX];
     let length = File::open(raw::name(program)).ok()?.read(&mut head).ok()?;
-    let line = String::from_utf8_lossy(&head[..length]).into_owned();
-    let rest = line.strip_prefix("#!")?.lines().next()?.trim().to_owned();
-    rest.split_whitespace().next().map(str::to_owned)
+    Shebang::parse(&head[..length])
 }

@@ -99,7 +99,8 @@ impl<'a> Layout<'a> {
         let node_count = self.nodes.len() + OUTSIDE_NODES_MAX;
         format!(
             "\
-# Written by muster inside.
+# Written by muster inside. Muster ignores the next key, and Slurm's commands print its value in their error.
+KeepAliveTime=\"Slurm's own commands cannot reach the cluster of muster inside. Put {dir}/bin first in PATH again\"
 ClusterName={cluster}
 SlurmctldPort={port}
 SlurmctldParameters=muster_replica_port={replica_port}

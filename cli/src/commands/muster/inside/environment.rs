@@ -1,8 +1,11 @@
 //! The variables of COMMAND, and those of the outer system's commands.
 
 use std::env;
+use std::fs::File;
+use std::io::Read;
 use std::path::Path;
 
+use muster_dialect::shell::Shebang;
 use muster_dialect::variables::VISIBLE_GPUS;
 use tokio::process::Command;
 
@@ -36,7 +39,9 @@ pub(super) fn outer_command(program: &str) -> Command {
 
 /// The user's command, which sees only the private cluster.
 pub(super) fn inner_command(words: &[&str], folder: &Path) -> Command {
-    let mut command = Command::new(words[0]);
+    let words =
+        [login_words(words[0], folder).unwrap_or_default(), words.iter().map(ToString::to_string).collect()].concat();
+    let mut command = Command::new(&words[0]);
     command.args(&words[1..]);
     remove_job_variables(&mut command, &PREFERENCES);
     command.env_remove("MUSTER_STEP");
@@ -50,6 +55,17 @@ pub(super) fn inner_command(words: &[&str], folder: &Path) -> Command {
     command.env("MUSTER_CONF", folder.join("slurm.conf"));
     command.env("MUSTER_HOME", folder.join("home"));
     command
+}
+
+/// The words before a script for a login shell.
+fn login_words(program: &str, folder: &Path) -> Option<Vec<String>> {
+    let path = Path::new(program);
+    if !program.contains('/') || !path.is_file() {
+        return None;
+    }
+    let mut head = [0; Shebang::BYTES_MAX];
+    let length = File::open(path).ok()?.read(&mut head).ok()?;
+    Shebang::parse(&head[..length])?.words_inside(&folder.to_string_lossy())
 }
 
 pub(super) fn remove_job_variables(command: &mut Command, kept: &[&str]) {
