@@ -13,6 +13,7 @@ mod memory;
 mod messages;
 mod options;
 mod outer_job;
+mod proxy;
 mod queue;
 mod start;
 mod starter;
