@@ -12,7 +12,7 @@ mod fields;
 mod history;
 mod last;
 mod node_time;
-mod nodes;
+pub(super) mod nodes;
 mod options;
 mod query;
 mod queue;

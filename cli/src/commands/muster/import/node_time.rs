@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use muster_dialect::tres::{TresList, TresName};
 use muster_proto::durable::{ImportedNodeTime, NodeSpan};
 
-use super::nodes::LEFT_TO_MUSTER;
+use super::nodes::{LEFT_TO_MUSTER, first_reason};
 use crate::commands::sacctmgr::OldRow;
 
 /// Longest span, seconds.
@@ -38,7 +38,7 @@ pub(super) fn parts(events: &[OldRow], until_s: u64) -> impl Iterator<Item = Imp
 fn changes(events: &[OldRow], until_s: u64) -> BTreeMap<u64, Amounts> {
     let mut changes: BTreeMap<u64, Amounts> = BTreeMap::new();
     for row in events {
-        let has_moved = row.get("Reason").is_some_and(|reason| reason == LEFT_TO_MUSTER);
+        let has_moved = row.get("Reason").is_some_and(|reason| first_reason(reason) == LEFT_TO_MUSTER);
         let (is_down, sign) = if has_moved { (false, -1) } else { (!row["NodeName"].is_empty(), 1) };
         let start_s = row["TimeStart"].parse().ok().filter(|start_s| (1..until_s).contains(start_s));
         let Some(start_s) = start_s.filter(|_| has_moved || !PLANNED.iter().any(|it| row["State"].contains(it))) else {

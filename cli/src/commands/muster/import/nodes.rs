@@ -12,9 +12,9 @@ use super::summary::Summary;
 use super::target::Target;
 
 /// The reason in Slurm of a node that moves to Muster.
-pub(super) const LEFT_TO_MUSTER: &str = "muster";
+pub(in super::super) const LEFT_TO_MUSTER: &str = "muster";
 /// Slurm says this of each node whose slurmd was stopped, so it does not mean that the node is broken.
-const SILENT: &str = "Not responding";
+pub(in super::super) const SILENT: &str = "Not responding";
 const POWERED_BY_BOTH: &str = "nodes that both systems may switch on and off; drain Slurm's with the reason slurm";
 const LABELS: [&str; 4] = ["Comment", "Extra", "InstanceId", "InstanceType"];
 
@@ -146,5 +146,10 @@ fn is_out_of_service(old: &Shown) -> bool {
 /// Without `[root@TIME]`.
 fn reason(old: &Shown) -> &str {
     let text = old.get("Reason");
-    text.rsplit_once(" [").map_or(text, |(reason, _)| reason)
+    first_reason(text.rsplit_once(" [").map_or(text, |(reason, _)| reason))
+}
+
+/// After `SlurmdTimeout`, Slurm adds to the reason that the node is silent.
+pub(in super::super) fn first_reason(reason: &str) -> &str {
+    reason.strip_suffix(SILENT).and_then(|rest| rest.strip_suffix(" : ")).unwrap_or(reason)
 }
