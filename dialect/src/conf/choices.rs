@@ -184,3 +184,22 @@ pub struct NodeSet {
     /// `Nodes=ALL`
     pub(super) has_all: bool,
 }
+
+impl super::Config {
+    /// The site's programs that a node daemon runs around jobs, as keys and paths or patterns.
+    pub fn node_programs(&self) -> Vec<(&'static str, &str)> {
+        let scripts = &self.scripts;
+        let mut all = Vec::new();
+        all.extend(scripts.prolog.iter().map(|path| ("Prolog", path.as_str())));
+        all.extend(scripts.epilog.iter().map(|path| ("Epilog", path.as_str())));
+        let single = [
+            ("TaskProlog", &scripts.task_prolog),
+            ("TaskEpilog", &scripts.task_epilog),
+            ("HealthCheckProgram", &self.health_check.program),
+            ("UnkillableStepProgram", &self.unkillable_step_program),
+            ("RebootProgram", &self.reboot_program),
+        ];
+        all.extend(single.into_iter().filter_map(|(key, line)| Some((key, line.as_ref()?.split_whitespace().next()?))));
+        all
+    }
+}

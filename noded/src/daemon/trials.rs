@@ -3,11 +3,11 @@
 //! May wait: the list is made before the session begins or in the lane of the configuration, and the trials run in a lane.
 
 use std::io::{self, ErrorKind};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_channel::outside::{TRIAL_PAUSE, Thing, check_by_writing, check_library, nearest_folder};
+use muster_channel::outside::{self, Script, TRIAL_PAUSE, Thing, check_by_writing, check_library, nearest_folder};
 use muster_channel::tls::Tls;
 use muster_dialect::conf::{Config, JobContainer, OciConf};
 use muster_noded::devices;
@@ -37,6 +37,7 @@ pub(super) fn start(configuration: &Configuration, meters: &MeterSettings, tls: 
 pub(super) fn configure(configuration: &Configuration, meters: &MeterSettings) {
     let config = &configuration.config;
     let mut things = programs(configuration);
+    things.extend(config.node_programs().into_iter().map(|(key, pattern)| calls_of_slurm(key, pattern)));
     things.push(Thing::folder("TmpFS", &config.tmp_fs));
     let pmix_directory = config.mpi().directory;
     if !pmix_directory.is_empty() {
@@ -83,6 +84,19 @@ fn programs(configuration: &Configuration) -> Vec<Thing> {
         things.push(Thing::program("Helper of helpers.conf", &line.helper));
     }
     things
+}
+
+/// Slurm's commands fail with Muster's configuration, and a script may take their silence for an answer.
+fn calls_of_slurm(key: &'static str, pattern: &str) -> Thing {
+    let owned = pattern.to_owned();
+    Thing::new("Slurm's commands", pattern, move || {
+        let describe = |path: PathBuf| {
+            let command = Script::read(&path).foreign_commands().pop_first()?;
+            Some(format!("{key} {} calls {}, which is not Muster's", path.display(), command.display()))
+        };
+        let found = Vec::from_iter(outside::programs(&owned).into_iter().filter_map(describe));
+        if found.is_empty() { Ok(()) } else { Err(found.join("; ")) }
+    })
 }
 
 /// The program of a command line, if the line begins with its path.

@@ -19,12 +19,13 @@ pub const CHANGED_FILTER_SUBJECT: &str = "the activation of job_submit.lua";
 const CLOCK_WARN_S: u64 = 5;
 /// munge refuses credentials at 300 s.
 const CLOCK_FAIL_S: u64 = 60;
-/// No job and no record depends on these, so their troubles are only warnings.
-const MINOR_SUBJECTS: [&str; 7] = [
+/// No job and no record need depend on these, so their troubles are only warnings.
+const MINOR_SUBJECTS: [&str; 8] = [
     CHANGED_FILES_SUBJECT,
     CHANGED_FILTER_SUBJECT,
     "GPU order",
     "MailProg",
+    "Slurm's commands",
     "SlurmctldPidFile",
     "SlurmdPidFile",
     "strigger",

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use muster_channel::outside::{Script, programs};
 use muster_dialect::conf::{AccountingStorage, Config, SchedulerType};
 
 /// File systems that several hosts share, by the number that statfs(2) gives.
@@ -26,6 +27,7 @@ pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
         process_tracking(config),
         suspension(config),
         power_saving(config),
+        calls_of_slurm(config),
         (!has_user).then(|| format!("SlurmUser={} does not exist on this host. Create the user.", config.slurm_user)),
         (config.accounting_storage == AccountingStorage::Slurmdbd).then(|| {
             "Accounts, limits and usage are in slurmdbd's database. Bring them with \"muster import slurm\".".to_owned()
@@ -113,6 +115,27 @@ fn power_saving(config: &Config) -> Option<String> {
          Muster, comment out SuspendProgram and ResumeProgram until the first import."
             .to_owned(),
     )
+}
+
+/// Only the scripts that this host has can be searched.
+fn calls_of_slurm(config: &Config) -> Option<String> {
+    let mut callers = Vec::new();
+    for (key, pattern) in config.node_programs() {
+        for path in programs(pattern) {
+            let commands = Vec::from_iter(Script::read(&path).commands()).join(", ");
+            if !commands.is_empty() {
+                callers.push(format!("{key} {} calls {commands}", path.display()));
+            }
+        }
+    }
+    if callers.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "{}. Slurm's own commands fail on a node that has moved. \"muster node move-in\" replaces those of a Debian package. \
+         Otherwise let these scripts use the commands in /usr/lib/muster/bin there.",
+        callers.join(". ")
+    ))
 }
 
 fn state_location(config: &Config) -> Option<String> {
