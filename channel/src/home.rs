@@ -12,6 +12,7 @@
 //! pki/has_jwt_key                  empty; on every host of a cluster that has such a key
 //! controller.state                 where the state of this host's controller is, once it is a member
 //! controller.root                  the settings that this host's controller acts on as root
+//! moved                            the name of this node, after `muster node move-in`
 //! had_tls                          sackd has run with TLS
 //! ```
 //!
@@ -74,10 +75,16 @@ impl Home {
         self.belongs_to(cluster) && self.authority(Role::Client).exists()
     }
 
-    /// The slurm.conf of a program without `-f` and `SLURM_CONF`: the site's own, else the copy.
+    /// The slurm.conf of a program without `-f` and `SLURM_CONF`: the site's own, else the copy. On a node that has moved
+    /// in, the site's own is Slurm's.
     pub fn slurm_conf(&self) -> PathBuf {
-        let is_absent = fs::symlink_metadata(SITE_CONF).is_err();
+        let is_absent = fs::symlink_metadata(SITE_CONF).is_err() || self.moved().exists();
         if is_absent && self.conf_copy().exists() { self.conf_copy() } else { SITE_CONF.into() }
+    }
+
+    /// The file that says that this node has come from Slurm.
+    pub fn moved(&self) -> PathBuf {
+        self.0.join("moved")
     }
 
     /// slurm.conf of the copy.

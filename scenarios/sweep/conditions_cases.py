@@ -104,7 +104,7 @@ MUSTER_WITHOUT_SELECTION = """adopt, audit, automation pause, automation resume,
     ca finish, ca prepare, ca status, ca switch, clock correct, cluster add, cluster diff,
     cluster list, config check, config diff, config drift, config edit, config history,
     config show, config versions, dev, dev restart, doctor, env, fence history, fence list, filter test, import slurm, init, inside, join, links,
-    manuals, node faults, pki init, pki issue, pki issue all, pki renew, pki status, power show, renew, replica list, simulate,
+    manuals, node faults, node move-back, node move-in, pki init, pki issue, pki issue all, pki renew, pki status, power show, renew, replica list, simulate,
     snapshot adopted, snapshot inspect, snapshot list, snapshot release, snapshot restore, snapshot resume, snapshot save, snapshot try, status, token list,
     upgrade check, upgrade finish, upgrade status, version, waste, watch, web, why"""
 

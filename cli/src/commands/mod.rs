@@ -1,5 +1,6 @@
 //! One folder for each command. The name under which the binary was started selects the command, or `muster COMMAND`.
 
+mod diversions;
 mod muster;
 mod sacct;
 mod sacctmgr;
@@ -66,6 +67,10 @@ pub fn run(args: impl IntoIterator<Item = OsString>) -> u8 {
     let words: Vec<String> = args.into_iter().map(raw::text_of).collect();
     let Some((path, rest)) = words.split_first() else { return muster::run(&[]) };
     let name = path.rsplit('/').next().unwrap_or(path);
+    if let Err(why) = diversions::pass_to_slurm(rest) {
+        to_stderr(&format!("muster: error: cannot run Slurm's {name}: {why}\n"));
+        return 1;
+    }
     let verb = if name == "muster" { rest.first().map_or(name, String::as_str) } else { name };
     if let Some(word) = rest.iter().find(|word| !TAKE_BYTES.contains(&verb) && word.contains(raw::is_byte)) {
         to_stderr(&format!("muster: error: not UTF-8: {}\n", raw::name(word).to_string_lossy()));

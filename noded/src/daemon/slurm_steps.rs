@@ -7,6 +7,7 @@ use std::fs;
 use std::path::Path;
 use std::time::Duration;
 
+use muster_channel::outside::steps_of_slurm;
 use muster_channel::{Home, SITE_CONF};
 use tracing::{info, warn};
 
@@ -29,7 +30,7 @@ pub(super) fn await_end(spool: &Path) {
     if fs::read_dir(spool.join("steps")).is_ok_and(|mut steps| steps.next().is_some()) {
         return;
     }
-    let steps = running_steps();
+    let steps = steps_of_slurm();
     if steps.is_empty() {
         return;
     }
@@ -37,48 +38,16 @@ pub(super) fn await_end(spool: &Path) {
     warn!("{why}");
     // systemd would give up on a start that takes hours.
     sd_notify(&format!("READY=1\nSTATUS={why}"));
-    while !running_steps().is_empty() {
+    while !steps_of_slurm().is_empty() {
         std::thread::sleep(POLL_INTERVAL);
     }
     info!("the steps of Slurm have ended");
     sd_notify("STATUS=");
 }
 
-/// Blocks: it reads /proc.
-fn running_steps() -> Vec<String> {
-    let processes = fs::read_dir("/proc").into_iter().flatten().flatten();
-    processes.filter_map(|process| slurm_step_of(&process.path())).collect()
-}
-
-/// Blocks: it reads the files of a process.
-fn slurm_step_of(process: &Path) -> Option<String> {
-    let status = fs::read_to_string(process.join("status")).ok()?;
-    // Any user can give a process this name.
-    if !status.starts_with("Name:\tslurmstepd") || !status.contains("\nUid:\t0\t") {
-        return None;
-    }
-    // A container with a network of its own is another node.
-    if fs::read_link(process.join("ns/net")).ok() != fs::read_link("/proc/self/ns/net").ok() {
-        return None;
-    }
-    step_in_title(&fs::read_to_string(process.join("cmdline")).ok()?).map(str::to_owned)
-}
-
-/// Slurm's title ends with the step. The supervisors of every release of Muster have the arguments `stepd DIR` after it.
-fn step_in_title(command_line: &str) -> Option<&str> {
-    command_line.trim_end_matches(['\0', ' ']).strip_prefix("slurmstepd: [")?.strip_suffix(']')
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn only_a_step_of_slurm_counts() {
-        assert_eq!(step_in_title("slurmstepd: [6.batch]\0\0\0"), Some("6.batch"));
-        assert_eq!(step_in_title("slurmstepd: [6.0] /usr/sbin/muster-noded\0stepd\0/spool/steps/6.1.0\0"), None);
-        assert_eq!(step_in_title("/usr/sbin/slurmstepd\0infinity\0"), None);
-    }
 
     #[test]
     fn a_named_node_with_its_own_configuration_shares_the_machine() {

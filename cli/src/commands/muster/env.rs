@@ -8,6 +8,7 @@ use muster_dialect::shell::quoted;
 use super::command_line::{Arguments, Subcommand, flag};
 use super::links::{is_same_file, own_program};
 use super::{print, told};
+use crate::commands::diversions::{self, USE_SLURM};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("env", run)
     .about("", "print PATH and SLURM_CONF for a shell that uses Muster beside Slurm")
@@ -22,13 +23,16 @@ fn run(arguments: &Arguments<'_>) -> u8 {
     lines.map_or_else(|why| told(&why), |lines| print(&lines))
 }
 
-fn for_muster() -> Result<String, String> {
+pub(super) fn for_muster() -> Result<String, String> {
     let conf = Home::of_host().conf_copy();
     if !conf.exists() {
         return Err("this host has not joined a cluster: see \"muster join --help\"".to_owned());
     }
     let [folder, conf] = [links_folder()?, conf].map(|path| quoted(&path.to_string_lossy()));
-    Ok(format!("export PATH={folder}:\"$PATH\"\nexport SLURM_CONF={conf}\n"))
+    Ok(format!(
+        "export PATH={folder}:\"$PATH\"\nexport SLURM_CONF={conf}\n{}",
+        if_diverted(&format!("unset {USE_SLURM}"))
+    ))
 }
 
 /// The folder goes to the end of `PATH`, because `muster` itself may be there.
@@ -38,7 +42,15 @@ fn for_slurm() -> Result<String, String> {
     let mut folders: Vec<&str> = path.split(':').collect();
     folders.sort_by_key(|folder| links.as_os_str() == *folder);
     folders.dedup();
-    Ok(format!("export PATH={}\nunset SLURM_CONF\n", quoted(&folders.join(":"))))
+    Ok(format!(
+        "export PATH={}\nunset SLURM_CONF\n{}",
+        quoted(&folders.join(":")),
+        if_diverted(&format!("export {USE_SLURM}=1"))
+    ))
+}
+
+fn if_diverted(line: &str) -> String {
+    if diversions::exist() { format!("{line}\n") } else { String::new() }
 }
 
 fn links_folder() -> Result<PathBuf, String> {

@@ -35,6 +35,7 @@ mod power;
 mod replica;
 mod replicas;
 mod restored_jobs;
+mod shared_files;
 mod simulate;
 mod simulate_faults;
 mod snapshot;
@@ -97,6 +98,7 @@ const SECTIONS: &[(&str, &[&[Subcommand]])] = &[
             joining::revoke::SUBCOMMANDS,
             joining::ca::SUBCOMMANDS,
             import::SUBCOMMANDS,
+            joining::move_node::SUBCOMMANDS,
             pki::SUBCOMMANDS,
             links::SUBCOMMANDS,
             manual::SUBCOMMANDS,

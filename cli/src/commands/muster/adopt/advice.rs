@@ -5,16 +5,7 @@ use std::path::Path;
 use muster_channel::outside::{Script, programs};
 use muster_dialect::conf::{AccountingStorage, Config, SchedulerType};
 
-/// File systems that several hosts share, by the number that statfs(2) gives.
-const SHARED: [(u32, &str); 7] = [
-    (0x6969, "NFS"),
-    (0x0bd0_0bd0, "Lustre"),
-    (0x4750_4653, "GPFS"),
-    (0x00c3_6400, "CephFS"),
-    (0x1983_0326, "BeeGFS"),
-    (0xff53_4d42, "CIFS"),
-    (0xfe53_4d42, "SMB"),
-];
+use super::super::shared_files;
 
 /// One sentence or two for each point.
 pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
@@ -141,10 +132,8 @@ fn calls_of_slurm(config: &Config) -> Option<String> {
 fn state_location(config: &Config) -> Option<String> {
     let path = &config.state_save_location;
     let need = "Each controller needs a directory on a local disk.";
-    let kind =
-        Path::new(path).ancestors().find_map(|path| rustix::fs::statfs(path).ok()).map(|found| found.f_type as u32);
-    match SHARED.iter().find(|(number, _)| Some(*number) == kind) {
-        Some((_, name)) => Some(format!("StateSaveLocation={path} is on {name}. {need}")),
+    match shared_files::kind_of(Path::new(path)) {
+        Some(name) => Some(format!("StateSaveLocation={path} is on {name}. {need}")),
         // Slurm's backup controllers need a shared one. This host may not have it mounted.
         None if config.slurmctld_hosts.len() > 1 && !Path::new(path).exists() => Some(format!(
             "StateSaveLocation={path} does not exist here, and is probably shared by Slurm's controllers. {need}"

@@ -11,6 +11,7 @@ use super::query::{Detail, Query};
 use super::queue::Queue;
 use super::summary::Summary;
 use super::windows::{self, Reading};
+use crate::commands::diversions::USE_SLURM;
 use crate::connect::now_ms;
 
 /// Times as seconds since the epoch, whatever the time zone is. Array tasks in full length. All commands mean the same cluster.
@@ -174,6 +175,7 @@ impl Source {
             }
         };
         let mut line: Vec<String> = via.iter().cloned().chain(ENVIRONMENT.map(str::to_owned)).collect();
+        line.push(format!("{USE_SLURM}=1"));
         line.push(bin.join(&words[0]).to_string_lossy().into_owned());
         // The words for sacctmgr name the cluster themselves.
         if let Some(cluster) = cluster.as_ref().filter(|_| words[0] != "sacctmgr") {

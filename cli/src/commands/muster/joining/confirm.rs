@@ -16,18 +16,18 @@ const REGISTERS_WITHIN: Duration = Duration::from_secs(60);
 const PAUSE_FIRST: Duration = Duration::from_millis(100);
 const PAUSE_LAST: Duration = Duration::from_secs(2);
 
-pub(super) fn votes(name: &str) -> Result<(), String> {
+pub(super) fn votes(site: &Site, name: &str) -> Result<(), String> {
     let request = request::Body::ChangeReplica(ChangeReplica { name: name.to_owned(), change: Change::Add.into() });
-    wait(unit::CONTROLLER, VOTES_WITHIN, &request, |answer| match answer {
+    wait(site, unit::CONTROLLER, VOTES_WITHIN, &request, |answer| match answer {
         reply::Body::Done(done) if done.count == 0 => Err(done.message),
         _ => Ok(()),
     })
 }
 
-pub(super) fn is_registered(name: &str) -> Result<(), String> {
+pub(super) fn is_registered(site: &Site, name: &str) -> Result<(), String> {
     let boot_id = std::fs::read_to_string("/proc/sys/kernel/random/boot_id").unwrap_or_default();
     let request = request::Body::ListNodes(ListNodes { names: name.to_owned(), ..ListNodes::default() });
-    wait(unit::NODED, REGISTERS_WITHIN, &request, |answer| {
+    wait(site, unit::NODED, REGISTERS_WITHIN, &request, |answer| {
         let reply::Body::Nodes(list) = answer else { return Ok(()) };
         let row = list.nodes.into_iter().find_map(|node| node.row).unwrap_or_default();
         if row.boot_id != boot_id.trim() || row.not_responding {
@@ -41,12 +41,13 @@ pub(super) fn is_registered(name: &str) -> Result<(), String> {
 }
 
 fn wait(
+    site: &Site,
     unit: Unit,
     limit: Duration,
     request: &request::Body,
     check: impl Fn(reply::Body) -> Result<(), String>,
 ) -> Result<(), String> {
-    let reach = Site::read().and_then(|site| site.reach(REPORTER)).map_err(|why| why.to_string())?;
+    let reach = site.reach(REPORTER).map_err(|why| why.to_string())?;
     let (started, mut pause) = (Instant::now(), PAUSE_FIRST);
     loop {
         match block_on(reach.client.call(request.clone())).map_err(|why| why.to_string()).and_then(&check) {

@@ -5,6 +5,7 @@ use std::path::Path;
 use muster_channel::joining::{Enrollment, JoinToken};
 use muster_channel::tls::Role;
 use muster_channel::{Home, SITE_CONF};
+use muster_dialect::options::Opt;
 use muster_proto::wire::Enrolled;
 
 use super::super::REPORTER;
@@ -14,38 +15,49 @@ use super::unit::{self, Unit};
 use super::{applicant, confirm, report};
 use crate::connect::{Site, block_on};
 
+pub(super) const TOKEN_FILE: Opt = valued(
+    "token-file",
+    "FILE",
+    "read the token from FILE, so that other users cannot see it in the list of processes",
+);
+pub(super) const NAME: Opt =
+    valued("name", "NAME", "this host's name in NodeName or SlurmctldHost, if it differs from the host name");
+
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("join", |it| report(run(it)))
     .about("[TOKEN]", "get this host's configuration and certificates, and start its daemon")
-    .options(&[
-        valued("token-file", "FILE", "read the token from FILE, so that other users cannot see it in the list of processes"),
-        valued("name", "NAME", "this host's name in NodeName or SlurmctldHost, if it differs from the host name"),
-        flag("no-start", "store the files, and do not start the daemon"),
-    ])
+    .options(&[TOKEN_FILE, NAME, flag("no-start", "store the files, and do not start the daemon")])
     .details("TOKEN is what muster init or muster token create printed; - reads it from standard input. The command may be repeated.")];
 
 fn run(arguments: &Arguments<'_>) -> Result<String, String> {
+    join(&token_of(arguments)?, arguments.value("name").unwrap_or_default(), !arguments.has("no-start"))
+}
+
+pub(super) fn token_of(arguments: &Arguments<'_>) -> Result<JoinToken, String> {
     let token = match (arguments.value("token-file"), arguments.operands.first().copied()) {
         (Some(path), _) | (None, Some(path @ "-")) => JoinToken::read(Path::new(path)),
         (None, Some(token)) => JoinToken::parse(token),
-        (None, None) => return Err("a token is missing. Try \"muster join --help\"".to_owned()),
+        (None, None) => return Err(format!("a token is missing. Try \"muster {} --help\"", arguments.subcommand.name)),
     };
-    let name = arguments.value("name").unwrap_or_default();
-    join(&token.map_err(|why| why.to_string())?, name, !arguments.has("no-start"))
+    token.map_err(|why| why.to_string())
+}
+
+/// Gets this host's files, and stores them.
+pub(super) fn enroll(token: &JoinToken, name: &str) -> Result<(Enrollment, News), String> {
+    let applicant = applicant(name);
+    let _locked = lock(&applicant.home)?;
+    let enrollment = block_on(applicant.join_or_renew(token)).map_err(|why| why.to_string())?;
+    let news = store(&applicant.home, &enrollment)?;
+    if let Some(why) = &enrollment.void_token {
+        REPORTER.info(&format!("{why}\nthis host has joined before, and keeps its role"));
+    }
+    Ok((enrollment, news))
 }
 
 /// Returns one line for the operator.
 pub(super) fn join(token: &JoinToken, name: &str, start: bool) -> Result<String, String> {
-    let applicant = applicant(name);
-    let locked = lock(&applicant.home)?;
-    let enrollment = block_on(applicant.join_or_renew(token)).map_err(|why| why.to_string())?;
-    let news = store(&applicant.home, &enrollment)?;
-    // The daemons take the lock too.
-    drop(locked);
-    let Enrollment { cluster, enrolled, void_token, .. } = &enrollment;
-    if let Some(why) = void_token {
-        REPORTER.info(&format!("{why}\nthis host has joined before, and keeps its role"));
-    }
-    if Path::new(SITE_CONF).exists() && news.identity && !applicant.home.pair(Role::Replica).0.exists() {
+    let (Enrollment { cluster, enrolled, .. }, news) = &enroll(token, name)?;
+    let (home, news) = (Home::of_host(), *news);
+    if home.slurm_conf() == Path::new(SITE_CONF) && news.identity && !home.pair(Role::Replica).0.exists() {
         let advice = match enrolled.node.is_empty() {
             true => "While Slurm's users need it, select Muster with: eval \"$(muster env)\"",
             false => "If it is Slurm's, rename it, and restart muster-noded",
@@ -55,7 +67,7 @@ pub(super) fn join(token: &JoinToken, name: &str, start: bool) -> Result<String,
     if start {
         start_units(enrolled, news)?;
     }
-    let role = role(&applicant.home, enrolled);
+    let role = role(&home, enrolled);
     Ok(match news.identity || news.configuration {
         true => format!("joined cluster {cluster} as {role}\n"),
         false => format!("unchanged: this host has joined cluster {cluster} as {role} already\n"),
@@ -70,11 +82,16 @@ fn start_units(enrolled: &Enrolled, news: News) -> Result<(), String> {
             Ok(false)
         }
     };
+    let site = || Site::read().map_err(|why| why.to_string());
     if !enrolled.controller.is_empty() && start(unit::CONTROLLER, "muster-controller")? {
-        confirm::votes(&enrolled.controller)?;
+        confirm::votes(&site()?, &enrolled.controller)?;
     }
     if !enrolled.node.is_empty() {
-        return if start(unit::NODED, "muster-noded")? { confirm::is_registered(&enrolled.node) } else { Ok(()) };
+        return if start(unit::NODED, "muster-noded")? {
+            confirm::is_registered(&site()?, &enrolled.node)
+        } else {
+            Ok(())
+        };
     }
     if enrolled.controller.is_empty() && Site::read().is_ok_and(|site| site.config.signs_with_key()) {
         start(unit::SACKD, "\"muster-noded sackd\"")?;

@@ -1,13 +1,15 @@
-//! `muster join`, `muster renew`, `muster token`, `muster revoke` and `muster ca`, and what `muster init` does for its own
+//! `muster join`, `muster renew`, `muster token`, `muster revoke`, `muster ca`, the move of a node, and what `muster init` does for its own
 //! host. See docs/operating/install.md.
 
 pub(super) mod ca;
 mod confirm;
 pub(super) mod founder;
 pub(super) mod join;
+pub(super) mod move_node;
 pub(super) mod renew;
 pub(super) mod revoke;
 mod store;
+mod system;
 pub(super) mod token;
 mod unit;
 

@@ -9,6 +9,7 @@ pub(super) struct Unit(pub(super) &'static str);
 pub(super) const CONTROLLER: Unit = Unit("muster-controller.service");
 pub(super) const NODED: Unit = Unit("muster-noded.service");
 pub(super) const SACKD: Unit = Unit("muster-sackd.service");
+pub(super) const SLURMD: Unit = Unit("slurmd.service");
 pub(super) const RENEW: Unit = Unit("muster-renew.timer");
 
 impl Unit {
@@ -20,18 +21,33 @@ impl Unit {
 
     /// Starts it, now and at each boot. `anew`: also if it runs, because its files have changed.
     pub(super) fn start(self, anew: bool) -> Result<(), String> {
-        let name = self.0;
-        for verb in ["enable", if anew { "restart" } else { "start" }] {
-            let output = systemctl(&[verb, name]).map_err(|why| format!("systemctl: {why}"))?;
-            if !output.status.success() {
-                let why = String::from_utf8_lossy(&output.stderr);
-                return Err(format!(
-                    "systemctl {verb} {name} failed: {}\nsee \"journalctl -u {name}\"",
-                    why.trim_end()
-                ));
-            }
+        self.change(&["enable"])?;
+        self.change(&[if anew { "restart" } else { "start" }])
+    }
+
+    /// Stops it, now and for each boot.
+    pub(super) fn stop(self) -> Result<(), String> {
+        self.change(&["disable", "--now"])
+    }
+
+    pub(super) fn is_active(self) -> bool {
+        systemctl(&["is-active", self.0]).is_ok_and(|it| it.status.success())
+    }
+
+    /// Whether it is installed under this name, and is no alias of another unit.
+    pub(super) fn is_own(self) -> bool {
+        let is_named = |it: Output| it.stdout.trim_ascii() == self.0.as_bytes();
+        self.is_installed() && systemctl(&["show", "--property=Id", "--value", self.0]).is_ok_and(is_named)
+    }
+
+    fn change(self, words: &[&str]) -> Result<(), String> {
+        let (name, verb) = (self.0, words[0]);
+        let output = systemctl(&[words, &[name]].concat()).map_err(|why| format!("systemctl: {why}"))?;
+        if output.status.success() {
+            return Ok(());
         }
-        Ok(())
+        let why = String::from_utf8_lossy(&output.stderr);
+        Err(format!("systemctl {verb} {name} failed: {}\nsee \"journalctl -u {name}\"", why.trim_end()))
     }
 }
 

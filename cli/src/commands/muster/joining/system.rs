@@ -1,0 +1,118 @@
+//! Slurm or Muster, as far as the move of a node needs it. Both have the same commands.
+
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+use std::process::Stdio;
+use std::time::Duration;
+
+use muster_channel::Home;
+use muster_dialect::hostlist;
+use muster_proto::import::LEFT_TO_SLURM;
+use tokio::process::Command;
+use tokio::time::timeout;
+
+use super::super::import::nodes::{LEFT_TO_MUSTER, SILENT, first_reason};
+use super::super::links::{failure_at, is_same_file, own_program};
+use crate::commands::diversions::{DIVERTED, USUAL};
+use crate::connect::block_on;
+
+/// Longer than the commands of both systems wait for a controller.
+const ANSWER_WITHIN: Duration = Duration::from_secs(120);
+
+pub(super) struct System {
+    pub(super) name: &'static str,
+    /// With this reason, it leaves a node to the other system.
+    reason: &'static str,
+    /// The folder of its commands. `None`: this program has them.
+    pub(super) folder: Option<PathBuf>,
+    conf: Option<OsString>,
+}
+
+/// What a system says about a node.
+pub(super) enum Service {
+    /// The node is in service, or is only silent.
+    In,
+    /// The node is left to the other system.
+    Left,
+    /// It is out of service for this reason.
+    Broken(String),
+}
+
+impl System {
+    pub(super) fn muster() -> Self {
+        Self { name: "Muster", reason: LEFT_TO_SLURM, folder: None, conf: Some(Home::of_host().conf_copy().into()) }
+    }
+
+    pub(super) fn slurm() -> Result<Self, String> {
+        let (program, path) = (own_program()?, std::env::var_os("PATH").unwrap_or_default());
+        let mut folders =
+            [PathBuf::from(DIVERTED)].into_iter().chain(std::env::split_paths(&path)).chain([USUAL.into()]);
+        let is_slurms = |scontrol: PathBuf| scontrol.is_file() && !is_same_file(&scontrol, &program);
+        let folder =
+            folders.find(|folder| is_slurms(folder.join("scontrol"))).ok_or("Slurm's scontrol is not in PATH")?;
+        let conf = std::env::var_os("SLURM_CONF").filter(|path| Path::new(path) != Home::of_host().conf_copy());
+        Ok(Self { name: "Slurm", reason: LEFT_TO_MUSTER, folder: Some(folder), conf })
+    }
+
+    pub(super) fn service_of(&self, node: &str) -> Result<Service, String> {
+        let listed = self.run(&["sinfo", "--all", "--noheader", "--Node", "--nodes", node, "--format", "%T %E"])?;
+        let (state, reason) = listed.lines().next().and_then(|line| line.split_once(' ')).unwrap_or_default();
+        let is_out = ["drain", "down", "fail", "inval"].iter().any(|word| state.starts_with(word));
+        Ok(match first_reason(reason) {
+            reason if reason == self.reason => Service::Left,
+            reason if is_out && reason != SILENT => Service::Broken(reason.to_owned()),
+            _ => Service::In,
+        })
+    }
+
+    /// Gives the node no further jobs, so that the other system can take it.
+    pub(super) fn leave(&self, node: &str) -> Result<(), String> {
+        self.drain(node, self.reason)
+    }
+
+    pub(super) fn drain(&self, node: &str, reason: &str) -> Result<(), String> {
+        self.run(&["scontrol", "update", &format!("NodeName={node}"), "State=DRAIN", &format!("Reason={reason}")])
+            .map(drop)
+    }
+
+    pub(super) fn resume(&self, node: &str) -> Result<(), String> {
+        self.run(&["scontrol", "update", &format!("NodeName={node}"), "State=RESUME"]).map(drop)
+    }
+
+    /// A job is listed until its epilog has ended.
+    pub(super) fn jobs_on(&self, node: &str) -> Result<Vec<String>, String> {
+        let listed = self.run(&["squeue", "--all", "--noheader", "--nodelist", node, "--format", "%i"])?;
+        Ok(listed.lines().map(str::to_owned).collect())
+    }
+
+    /// Whether it would call its `SuspendProgram` for the node, as Slurm does for a drained one too.
+    pub(super) fn may_switch_off(&self, node: &str) -> Result<bool, String> {
+        let config = self.run(&["scontrol", "show", "config"])?;
+        let setting = |key: &str| {
+            let value = config.lines().find_map(|line| line.strip_prefix(key)?.trim_start().strip_prefix('='))?;
+            Some(value.trim()).filter(|value| !["", "(null)"].contains(value))
+        };
+        // The names before a count, as in `n[1-4]:2`, are not all excluded.
+        let certain = setting("SuspendExcNodes").and_then(|list| list.rsplit(':').next()).unwrap_or_default();
+        let is_excluded = hostlist::parse(certain).is_ok_and(|names| names.iter().any(|name| name == node));
+        Ok(setting("SuspendProgram").is_some() && !is_excluded)
+    }
+
+    fn run(&self, words: &[&str]) -> Result<String, String> {
+        let program = self.folder.as_ref().map_or_else(|| "/proc/self/exe".into(), |folder| folder.join(words[0]));
+        let mut command = Command::new(&program);
+        // Variables such as SQUEUE_USERS would hide jobs.
+        command.arg0(words[0]).args(&words[1..]).env_clear().stdin(Stdio::null()).kill_on_drop(true);
+        command.envs(self.conf.iter().map(|path| ("SLURM_CONF", path)));
+        for name in ["LD_LIBRARY_PATH", "MUSTER_HOME", "SLURM_CONF_SERVER"] {
+            command.envs(std::env::var_os(name).map(|value| (name, value)));
+        }
+        let line = format!("{}'s {}", self.name, words.join(" "));
+        let output = block_on(async { timeout(ANSWER_WITHIN, command.output()).await });
+        let output = output.map_err(|_| format!("{line} has not answered"))?.map_err(failure_at(&program))?;
+        if !output.status.success() {
+            return Err(format!("{line} failed: {}", String::from_utf8_lossy(&output.stderr).trim_end()));
+        }
+        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    }
+}
