@@ -45,7 +45,7 @@ impl Word {
 }
 
 /// The row of a word, if it acts.
-pub(super) fn find(key: &str, name: &str) -> Option<&'static Word> {
+pub fn find(key: &str, name: &str) -> Option<&'static Word> {
     ALL.iter().find(|word| word.key == key && word.name.eq_ignore_ascii_case(name))
 }
 

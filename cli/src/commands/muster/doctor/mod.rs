@@ -39,7 +39,7 @@ const DOCTOR: Subcommand = Subcommand::new("doctor", run)
         flag("no-jobs", "run no test jobs"),
         valued("wait", "SECONDS", "how long all test jobs together may take; with --deep, each step (default: 60)"),
         flag("deep", "also prove steps across nodes, limits, GPUs and fence devices, on NODES or all nodes"),
-        valued("user", "NAME", "with --deep: the owner of the test jobs (default: the caller)"),
+        valued("user", "NAME", "with --deep: the owner of the test jobs, whose home is tried too (default: the caller)"),
         flag("failover", "with --deep: hand the lead to each controller in turn, while jobs are submitted"),
         valued("report", "FILE", "write the findings, versions and settings into this file, without secrets"),
         flag("nagios", "print one line with performance data, as a check of Nagios or Zabbix"),

@@ -62,6 +62,9 @@ async fn run_steps(job: &TestJob<'_>, node: &NodeInfo) -> Result<(), Verdict> {
     }
     let description = values(&output.stdout, "host").pop().ok_or_else(|| output.failure())?;
     job.trial.hosts.borrow_mut().insert(name.to_owned(), description);
+    if let Some(home) = &job.trial.options.home {
+        note_all(job.trial, Check::Jobs, name, job.verdicts(name, &[], &["home", home]).await);
+    }
     note_all(job.trial, Check::Cpus, name, cpus(job, node).await);
     note_all(job.trial, Check::Processes, name, detached_child(job, name).await);
     note_all(job.trial, Check::Memory, name, memory(job, name).await);

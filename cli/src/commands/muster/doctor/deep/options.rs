@@ -14,6 +14,8 @@ pub(in super::super) struct Options {
     /// The owner of the test jobs.
     pub(super) uid: Uid,
     pub(super) gid: Gid,
+    /// The home folder of the user whom `--user` names.
+    pub(super) home: Option<String>,
     pub(super) tries_failover: bool,
 }
 
@@ -31,7 +33,9 @@ impl Options {
         let nodes = arguments.operands.first().copied().map(hostlist::parse).transpose();
         let nodes = nodes.map_err(|why| format!("NODES: {why}"))?.map(BTreeSet::from_iter);
         let (uid, gid) = owner(arguments.value("user"))?;
-        Ok(Some(Self { nodes, uid, gid, tries_failover }))
+        let user = User::from_uid(uid).ok().flatten().filter(|_| arguments.has("user"));
+        let home = user.map(|user| user.dir.to_string_lossy().into_owned());
+        Ok(Some(Self { nodes, uid, gid, home, tries_failover }))
     }
 }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use muster_dialect::conf::parameters::{self, WordType};
 use muster_dialect::conf::{Config, Kind, Value, global_keys};
 
 use super::HIDDEN;
@@ -9,6 +10,30 @@ use super::HIDDEN;
 /// The keys whose words tune something, so that a number among their values is no secret.
 const TUNING_KEYS: [&str; 4] =
     ["DependencyParameters", "PreemptParameters", "SchedulerParameters", "SlurmctldParameters"];
+/// The keys of text whose values name only resources, states, plug-ins and amounts.
+const PLAIN_KEYS: [&str; 21] = [
+    "AccountingStorageTRES",
+    "AllowedRAMSpace",
+    "AllowedSwapSpace",
+    "CpuFreqDef",
+    "GpuFreqDef",
+    "GresTypes",
+    "JobAcctGatherFrequency",
+    "MaxRAMPercent",
+    "MaxSwapPercent",
+    "MpiDefault",
+    "PriorityWeightTRES",
+    "PurgeEventAfter",
+    "PurgeJobAfter",
+    "PurgeResvAfter",
+    "PurgeStepAfter",
+    "PurgeSuspendAfter",
+    "PurgeTXNAfter",
+    "PurgeUsageAfter",
+    "RequeueExit",
+    "RequeueExitHold",
+    "SuspendExcStates",
+];
 
 pub(super) fn lines(config: &Config) -> Vec<String> {
     let mut lines = Vec::new();
@@ -37,6 +62,7 @@ pub(super) fn lines(config: &Config) -> Vec<String> {
 
 fn shown(key: &str, kind: Kind, known: &[&str], value: &Value) -> String {
     match (kind, value) {
+        _ if PLAIN_KEYS.contains(&key) => value.to_string(),
         (_, Value::Number(_) | Value::Span(_) | Value::Unlimited | Value::Bool(_) | Value::Ports(..))
         | (Kind::Choice(_) | Kind::Plugin(..) | Kind::Plugins(..) | Kind::Level, _) => value.to_string(),
         (Kind::Options | Kind::Flags(_) | Kind::Words(_), Value::List(items)) => {
@@ -50,9 +76,19 @@ fn shown_item(key: &str, known: &[&str], item: &str) -> String {
     let (word, value) = item.split_once('=').unwrap_or((item, ""));
     if !known.iter().any(|it| it.eq_ignore_ascii_case(word)) {
         HIDDEN.to_owned()
-    } else if value.is_empty() || (TUNING_KEYS.contains(&key) && value.parse::<i64>().is_ok()) {
+    } else if value.is_empty()
+        || is_plain_word(key, word, value)
+        || (TUNING_KEYS.contains(&key) && value.parse::<i64>().is_ok())
+    {
         item.to_owned()
     } else {
         format!("{word}={HIDDEN}")
     }
+}
+
+/// Whether the word takes no free text, and this is one of its values.
+fn is_plain_word(key: &str, word: &str, value: &str) -> bool {
+    use WordType::{AbsolutePath, Hosts, Sensor, Text, Url};
+    let row = parameters::find(key, word);
+    row.is_some_and(|row| !matches!(row.takes, Text | AbsolutePath | Url | Hosts | Sensor) && row.takes.accepts(value))
 }

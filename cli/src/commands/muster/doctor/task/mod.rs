@@ -6,6 +6,7 @@
 mod confinement;
 mod cuda;
 mod gpu;
+mod home;
 mod pmi;
 
 use super::super::command_line::Arguments;
@@ -17,6 +18,10 @@ pub(super) fn run(arguments: &Arguments<'_>) -> u8 {
     let result = match arguments.operands[..] {
         ["host"] => {
             print_value("host", &describe_host());
+            Ok(())
+        }
+        ["home", folder] => {
+            home::try_folder(folder.as_ref());
             Ok(())
         }
         ["pmi"] => pmi::exchange(),
