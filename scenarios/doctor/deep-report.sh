@@ -5,7 +5,7 @@ export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/deep.sh"
 start_site plain SlurmctldLogFile=/run/scenario/controller.log AccountingStoragePass=hushone \
   'JobCompLoc=http://me:hushtwo@127.0.0.1:9/hushthree?key=hushfour' SchedulerParameters=bf_interval=7,hushfive \
-  AccountingStorageParameters=token=73519046
+  AccountingStorageParameters=token=73519046 PriorityWeightTRES=cpu=10 RequeueExit=42
 printf '%s\n' '#!/bin/sh' 'tr "=\n" "  " >&2; exit 1' >"$DIR/etc/agent"
 chmod 755 "$DIR/etc/agent"
 install -m 600 <(echo hushsix) "$DIR/etc/bmc.key"
@@ -21,7 +21,7 @@ cp report "$DIR/log"
 expect_part hushnine "$OUT" "what the agent has printed"
 expect '' "$(grep -E 'hush|73519046' report)" "secrets"
 expect 600 "$(stat -c %a report)"
-for part in 'n1: c1 has asked its fence device' 'n2: out of service' bf_interval=7 "Linux $(uname -r)" 'cgroup v' \
+for part in 'n1: c1 has asked its fence device' 'n2: out of service' bf_interval=7 PriorityWeightTRES=cpu=10 RequeueExit=42 "Linux $(uname -r)" 'cgroup v' \
   '*** No such file or directory'; do
   expect_part "$part" "$(cat report)"
 done

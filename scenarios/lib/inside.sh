@@ -12,7 +12,7 @@ write_site_files() {
   for n in 1 2 3 4; do ip address add "192.0.2.$n" dev lo; done
 }
 
-# Starts real Slurm. n2 has a disk of its own for $PRIVATE.
+# Starts real Slurm. n2 is a separate host, with its own name, network, and disk for $PRIVATE.
 start_slurm() {
   local peer=$SCENARIOS/../deploy/peer libraries
   need "$PEER/usr/sbin/mariadbd" patchelf
@@ -30,10 +30,16 @@ start_slurm() {
   mkdir "$DIR/lib"
   ldd "$BIN"/muster* | awk '$2 == "=>" { print $3 }' | sort -u | xargs cp -t "$DIR/lib"
   mount -t overlay -o "lowerdir=$libraries:$DIR/lib" libraries "$libraries" || exit 1
-  MUSTER_PEER_SITE=$SCENARIOS/sites/outer env --default-signal "$peer" start "$DIR" >"$DIR/log/peer.out" 2>&1 ||
+  MUSTER_PEER_ADDRESS=192.0.2.1 MUSTER_PEER_SITE=$SCENARIOS/sites/outer env --default-signal "$peer" start "$DIR" >"$DIR/log/peer.out" 2>&1 ||
     fail Slurm "$(cat "$DIR/log/peer.out")"
   chmod 1777 "$WORK" "$PRIVATE"*
-  unshare --mount sh -c "mount --bind $PRIVATE.n2 $PRIVATE && exec env --default-signal '$peer' run $DIR slurmd -N n2"
+  ip address delete 192.0.2.2/32 dev lo
+  ip netns add n2
+  ip link add to-n2 up type veth peer name eth0 netns n2
+  ip address add 192.0.2.254/24 dev to-n2
+  ip -n n2 -batch - <<<$'address add 192.0.2.2/24 dev eth0\nlink set eth0 up\nlink set lo up'
+  nsenter --net=/run/netns/n2 unshare --mount --uts sh -c \
+    "hostname n2 && mount --bind $PRIVATE.n2 $PRIVATE && exec env --default-signal '$peer' run $DIR slurmd -N n2"
 }
 
 # in_slurm COMMAND...: for those of Slurm's commands that deploy/peer does not copy.
@@ -76,7 +82,7 @@ sbatch --parsable -p any -A any -q any --reservation any -C fast -L matlab:2 -M 
 exit 3
 SCRIPT
   await_end shares
-  expect_part 'n1 1 500 gpu:a100:2 n2 2 1000 gpu:a100:4 ' "$OUT" "unequal shares"
+  expect_part 'n1 1 250 gpu:a100:2 n2 2 928 gpu:a100:4 ' "$OUT" "unequal shares"
   expect_part ' [2] [2,3] [] ' "$OUT" "the GPUs of inner jobs"
   expect "$(cat outer.cpus)" "$(cat inner.cpus)" "the CPUs of an inner job"
   expect_part " no variables $JOB " "$OUT" "the outer job's variables"
@@ -85,6 +91,19 @@ SCRIPT
   expect 4 "$(grep -cE '^ *[0-9]+ .* COMPLETED' muster-"$JOB".*.sacct)" "the jobs in the table"
   expect_nothing_left
   scancel "$neighbour"
+}
+
+# The login host has a name that the nodes do not know. Its user watches the inner queue.
+case_login_host() {
+  as alice salloc -Q -w n2 -J outer sh -c "exec $INSIDE srun -J inner sh -c 'echo runs; until [ -e watched ]; do sleep 0.2; done'" >login.out 2>&1 &
+  await 60 runs cat login.out
+  JOB=$(squeue -h -n outer -o %i)
+  expect 'inner RUNNING' "$(as alice muster inside --job "$JOB" squeue -h -o '%j %T' 2>&1)" "the inner queue"
+  run as alice muster inside --job "$JOB" scontrol show job 1
+  expect_match '1 .*Invalid job id.*' "$RC $ERR" "the exit code of a command"
+  expect_part "no private cluster of yours runs in job $JOB" "$(as alice muster inside --job "$JOB.9" squeue 2>&1)"
+  touch watched
+  expect_nothing_left
 }
 
 # start_busy NAME OPTION...: returns when an inner job runs on n1 and n2, with a detached child.

@@ -27,4 +27,5 @@ run as alice srun -Q -n2 muster inside --tmp "$PRIVATE" echo once
 expect '1 once' "$RC $OUT" "two tasks of srun"
 
 case_shares
+case_login_host
 case_other_user_and_scancel
