@@ -3,21 +3,26 @@
 //! dpkg keeps Slurm's programs below [`DIVERTED`], also when it updates them. With [`USE_SLURM`], the usual paths lead there.
 
 use std::ffi::{CStr, OsStr};
-use std::fs;
+use std::fs::{self, Permissions};
 use std::io;
 use std::os::unix::ffi::OsStrExt;
-use std::os::unix::fs::symlink;
+use std::os::unix::fs::{PermissionsExt, symlink};
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use nix::libc;
+use nix::unistd::{AccessFlags, access};
+
+use super::VERBS;
 
 /// The variable that selects Slurm's commands.
 pub(super) const USE_SLURM: &str = "MUSTER_USE_SLURM";
 /// Where packages have Slurm's commands.
 pub(super) const USUAL: &str = "/usr/bin";
 pub(super) const DIVERTED: &str = "/usr/lib/muster/slurm";
+/// The package has the program beside the links.
+const MUSTER: &str = "muster";
 /// The files of this package are not diverted, so it can replace Slurm's at the end of the move.
 const OWNER: &str = "--package=muster-client";
 
@@ -44,50 +49,66 @@ pub(super) fn exist() -> bool {
     Path::new(DIVERTED).is_dir()
 }
 
-/// Puts links to `muster` in place of those of these commands that a package has installed.
-pub(super) fn add<'a>(names: impl Iterator<Item = &'a str>, muster: &Path) -> io::Result<()> {
-    for name in names {
-        let (usual, diverted) = paths_of(name);
-        let is_packaged =
-            !is_link_to(&usual, muster) && run("dpkg-query", &["--search".as_ref(), usual.as_ref()]).is_ok();
-        if !diverted.exists() && !(is_packaged && usual.exists()) {
-            continue;
-        }
+/// The usual paths of Slurm's commands that a package has installed. It is empty unless all of them can be replaced.
+pub(super) fn replaceable() -> Vec<PathBuf> {
+    let is_writable = |folder: &Path| access(folder, AccessFlags::W_OK).is_ok();
+    if !is_writable(USUAL.as_ref()) || !Path::new(DIVERTED).parent().is_some_and(is_writable) {
+        return Vec::new();
+    }
+    let is_packaged = |usual: &Path| run("dpkg-query", &["--search".as_ref(), usual.as_ref()]).is_ok();
+    let is_slurms =
+        |usual: &PathBuf| diverted(usual).exists() || (usual.exists() && !is_musters(usual) && is_packaged(usual));
+    let all: Vec<PathBuf> = usual_paths().filter(is_slurms).collect();
+    // The site may have diverted one of them itself.
+    if all.iter().all(|usual| divert(&["--test", "--no-rename", "--add"], usual).is_ok()) { all } else { Vec::new() }
+}
+
+/// Puts links to `muster` in place of these files.
+pub(super) fn add(paths: &[PathBuf]) -> io::Result<()> {
+    for usual in paths {
         fs::create_dir_all(DIVERTED)?;
-        divert("--add", &usual, &diverted)?;
-        if !is_link_to(&usual, muster) {
-            symlink(muster, &usual)?;
+        fs::set_permissions(DIVERTED, Permissions::from_mode(0o755))?;
+        divert(&["--rename", "--add"], usual)?;
+        if !is_musters(usual) {
+            symlink(MUSTER, usual)?;
         }
     }
     Ok(())
 }
 
 /// Undoes [`add`].
-pub(super) fn remove<'a>(names: impl Iterator<Item = &'a str>, muster: &Path) -> io::Result<()> {
+pub(super) fn remove() -> io::Result<()> {
     if !exist() {
         return Ok(());
     }
-    for (usual, diverted) in names.map(paths_of).filter(|(_, diverted)| diverted.exists()) {
-        if is_link_to(&usual, muster) {
+    for usual in usual_paths().filter(|usual| diverted(usual).exists()) {
+        if is_musters(&usual) {
             fs::remove_file(&usual)?;
         }
-        divert("--remove", &usual, &diverted)?;
+        divert(&["--rename", "--remove"], &usual)?;
     }
     fs::remove_dir(DIVERTED)
 }
 
-fn paths_of(name: &str) -> (PathBuf, PathBuf) {
-    (Path::new(USUAL).join(name), Path::new(DIVERTED).join(name))
+/// Whether this command is a link to `muster`.
+pub(super) fn is_musters(command: &Path) -> bool {
+    command.canonicalize().is_ok_and(|program| program.ends_with(MUSTER))
 }
 
-fn is_link_to(path: &Path, muster: &Path) -> bool {
-    path.canonicalize().is_ok_and(|target| target == muster)
+fn usual_paths() -> impl Iterator<Item = PathBuf> {
+    VERBS.iter().map(|(name, _)| Path::new(USUAL).join(name))
+}
+
+fn diverted(usual: &Path) -> PathBuf {
+    Path::new(DIVERTED).join(usual.file_name().unwrap_or_default())
 }
 
 /// dpkg does nothing if that is done already.
-fn divert(action: &str, usual: &Path, diverted: &Path) -> io::Result<()> {
-    let words: [&OsStr; 6] =
-        [OWNER.as_ref(), "--rename".as_ref(), "--divert".as_ref(), diverted.as_ref(), action.as_ref(), usual.as_ref()];
+fn divert(action: &[&str], usual: &Path) -> io::Result<()> {
+    let target = diverted(usual);
+    let mut words: Vec<&OsStr> = vec![OWNER.as_ref(), "--divert".as_ref(), target.as_ref()];
+    words.extend(action.iter().map(OsStr::new));
+    words.push(usual.as_ref());
     run("dpkg-divert", &words)
 }
 

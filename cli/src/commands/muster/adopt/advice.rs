@@ -18,7 +18,7 @@ pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
         process_tracking(config),
         suspension(config),
         power_saving(config),
-        calls_of_slurm(config),
+        calls_of_slurm(config, files.first().map_or("", |(root, _)| root).as_ref()),
         (!has_user).then(|| format!("SlurmUser={} does not exist on this host. Create the user.", config.slurm_user)),
         (config.accounting_storage == AccountingStorage::Slurmdbd).then(|| {
             "Accounts, limits and usage are in slurmdbd's database. Bring them with \"muster import slurm\".".to_owned()
@@ -109,10 +109,10 @@ fn power_saving(config: &Config) -> Option<String> {
 }
 
 /// Only the scripts that this host has can be searched.
-fn calls_of_slurm(config: &Config) -> Option<String> {
+fn calls_of_slurm(config: &Config, root: &Path) -> Option<String> {
     let mut callers = Vec::new();
     for (key, pattern) in config.node_programs() {
-        for path in programs(pattern) {
+        for path in programs(&root.with_file_name(pattern).to_string_lossy()) {
             let commands = Vec::from_iter(Script::read(&path).commands()).join(", ");
             if !commands.is_empty() {
                 callers.push(format!("{key} {} calls {commands}", path.display()));

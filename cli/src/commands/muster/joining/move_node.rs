@@ -4,21 +4,21 @@
 
 use std::fs;
 use std::io::ErrorKind;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use muster_channel::outside::{Script, programs, steps_of_slurm};
-use muster_channel::{Home, replace_file};
+use muster_channel::{Home, SITE_CONF, replace_file};
 use muster_dialect::options::Opt;
+use nix::unistd::{AccessFlags, access};
 
 use super::super::command_line::{Arguments, Subcommand, flag};
-use super::super::links::{failure_at, own_program};
+use super::super::links::{failure_at, is_same_file};
 use super::super::{REPORTER, env, shared_files};
 use super::join::{NAME, TOKEN_FILE, enroll, token_of};
-use super::system::{Service, System};
+use super::system::{Service, System, renamed_conf};
 use super::unit::{NODED, SLURMD};
 use super::{confirm, report};
-use crate::commands::VERBS;
 use crate::commands::diversions::{self, USUAL};
 use crate::connect::Site;
 
@@ -27,7 +27,12 @@ const WAIT: Opt = flag("wait", "wait for the node's last job. Without it, the ex
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("node move-in", |it| report(move_in(it)))
         .about("[TOKEN]", "drain this node in Slurm, and hand it to Muster after its last job")
-        .options(&[TOKEN_FILE, NAME, WAIT]),
+        .options(&[
+            TOKEN_FILE,
+            NAME,
+            WAIT,
+            flag("force", "move it although a script of the site would still call Slurm's commands"),
+        ]),
     Subcommand::new("node move-back", |it| report(move_back(it)))
         .about("", "drain this node in Muster, and hand it back to Slurm after its last job")
         .options(&[WAIT]),
@@ -44,64 +49,99 @@ fn move_in(arguments: &Arguments<'_>) -> Result<String, String> {
     if !NODED.is_installed() {
         return Err(format!("{} is missing: install the package muster-node", NODED.0));
     }
-    let has_moved = home.moved().exists();
-    let slurm = if has_moved { None } else { Some(System::slurm()?) };
     let (enrollment, news) = enroll(&token, arguments.value("name").unwrap_or_default())?;
     let node = &enrollment.enrolled.node;
     if node.is_empty() {
         return Err("no NodeName line of Muster names this host. See --name".to_owned());
     }
-    let profile = env::for_muster()?;
-    if let Some(slurm) = slurm {
-        if slurm.may_switch_off(node)? {
-            return Err(format!(
-                "Slurm would switch {node} off under Muster's jobs: add it to Slurm's SuspendExcNodes"
-            ));
-        }
-        let fault = empty(&slurm, node, arguments.has("wait"), steps_of_slurm)?;
-        if SLURMD.is_own() {
-            SLURMD.stop()?;
-        }
-        prepare(&System::muster(), node, fault)?;
-        replace_file(&home.moved(), node, 0o644, None).map_err(|why| why.to_string())?;
-    }
     let site = Site::read_all_from(&home.conf_copy().to_string_lossy()).map_err(|why| why.to_string())?;
-    take_commands(&site)?;
-    if shared_files::kind_of(PROFILE.as_ref()).is_none() {
+    let profile = env::for_muster()?;
+    let commands = if shared_files::kind_of(USUAL.as_ref()).is_none() { diversions::replaceable() } else { Vec::new() };
+    if !arguments.has("force") {
+        check_scripts(&site, &commands)?;
+    }
+    let has_left_slurm = home.moved().exists() && !(SLURMD.is_own() && SLURMD.is_on());
+    let is_unchanged = has_left_slurm && NODED.is_on() && !matches!(System::muster().service_of(node)?, Service::Left);
+    if has_left_slurm {
+        prepare(&System::muster(), node, None)?;
+    } else {
+        leave_slurm(node, arguments.has("wait"))?;
+    }
+    if SLURMD.is_own() {
+        SLURMD.set_masked(true);
+    }
+    diversions::add(&commands).map_err(|why| format!("cannot replace Slurm's commands: {why}"))?;
+    if let Some(old) = renamed_conf() {
+        fs::rename(&old, SITE_CONF).map_err(failure_at(&old))?;
+    }
+    if is_own(PROFILE) {
         replace_file(PROFILE.as_ref(), &profile, 0o644, None).map_err(|why| why.to_string())?;
     }
-    let has_run = NODED.is_active();
     NODED.start(news.identity)?;
     confirm::is_registered(&site, node)?;
-    Ok(format!("{}{node} has moved to Muster\n", if has_moved && has_run { "unchanged: " } else { "" }))
+    Ok(format!("{}{node} has moved to Muster\n", if is_unchanged { "unchanged: " } else { "" }))
+}
+
+/// Without its files or with `auth/slurm`, Slurm's commands need slurmd. So that is stopped last.
+fn leave_slurm(node: &str, waits: bool) -> Result<(), String> {
+    let slurm = System::slurm()?;
+    if slurm.may_switch_off(node)? {
+        return Err(format!("Slurm would switch {node} off under Muster's jobs: add it to Slurm's SuspendExcNodes"));
+    }
+    let fault = empty(&slurm, node, waits, steps_of_slurm)?;
+    prepare(&System::muster(), node, fault.as_deref())?;
+    if fault.is_some() {
+        slurm.leave(node)?;
+    }
+    replace_file(&Home::of_host().moved(), node, 0o644, None).map_err(|why| why.to_string())?;
+    if SLURMD.is_own() { SLURMD.stop() } else { Ok(()) }
 }
 
 fn move_back(arguments: &Arguments<'_>) -> Result<String, String> {
     require_root()?;
     let marker = Home::of_host().moved();
     let node = match fs::read_to_string(&marker) {
-        Err(why) if why.kind() == ErrorKind::NotFound && !NODED.is_active() => {
-            return Ok("unchanged: this node is not Muster's\n".to_owned());
+        Ok(node) => node,
+        Err(why) if why.kind() != ErrorKind::NotFound => return Err(failure_at(&marker)(why)),
+        Err(_) if NODED.is_on() => {
+            return Err("this node was moved by hand: run \"muster node move-in\" first".to_owned());
         }
-        read => read
-            .map_err(|why| format!("\"muster node move-in\" has not moved this node: {}", failure_at(&marker)(why)))?,
+        Err(_) => return Ok("unchanged: this node is not Muster's\n".to_owned()),
     };
+    SLURMD.set_masked(false);
     if !SLURMD.is_own() {
         return Err(format!("Slurm's {} is missing: install Slurm's packages again", SLURMD.0));
     }
-    let slurm = System::slurm()?;
-    slurm.service_of(&node)?;
-    let fault = empty(&System::muster(), &node, arguments.has("wait"), Vec::new)?;
-    NODED.stop()?;
-    prepare(&slurm, &node, fault)?;
-    diversions::remove(command_names(), &own_program()?)
-        .map_err(|why| format!("cannot restore Slurm's commands: {why}"))?;
-    if Path::new(PROFILE).exists() && shared_files::kind_of(PROFILE.as_ref()).is_none() {
+    System::slurm()?;
+    let (muster, mut fault) = (System::muster(), None);
+    if NODED.is_on() {
+        if diversions::exist() {
+            // If Slurm's package has just replaced muster-client, the last epilogs would find no command.
+            diversions::add(&diversions::replaceable()).map_err(|why| why.to_string())?;
+        }
+        fault = empty(&muster, &node, arguments.has("wait"), Vec::new)?;
+        if fault.is_some() {
+            muster.leave(&node)?;
+        }
+        NODED.stop()?;
+    }
+    diversions::remove().map_err(|why| format!("cannot restore Slurm's commands: {why}"))?;
+    if Path::new(PROFILE).exists() && is_own(PROFILE) {
         fs::remove_file(PROFILE).map_err(failure_at(PROFILE.as_ref()))?;
     }
-    SLURMD.start(false)?;
+    // The node is still drained in Slurm.
+    let resumed = SLURMD.start(false).and_then(|()| prepare(&System::slurm()?, &node, fault.as_deref()));
+    resumed.map_err(|why| {
+        format!("{why}{}", fault.map(|it| format!("\nDrain {node} in Slurm: it is broken ({it})")).unwrap_or_default())
+    })?;
     fs::remove_file(&marker).map_err(failure_at(&marker))?;
     Ok(format!("{node} has moved back to Slurm\n"))
+}
+
+/// Whether this host can change the file for itself alone.
+fn is_own(path: &str) -> bool {
+    let is_writable = Path::new(path).parent().is_some_and(|folder| access(folder, AccessFlags::W_OK).is_ok());
+    is_writable && shared_files::kind_of(path.as_ref()).is_none()
 }
 
 fn require_root() -> Result<(), String> {
@@ -133,34 +173,32 @@ fn empty(old: &System, node: &str, waits: bool, steps: fn() -> Vec<String>) -> R
 }
 
 /// A broken node stays out of service in the `new` system too.
-fn prepare(new: &System, node: &str, fault: Option<String>) -> Result<(), String> {
+fn prepare(new: &System, node: &str, fault: Option<&str>) -> Result<(), String> {
     match (fault, new.service_of(node)?) {
-        (Some(reason), _) => new.drain(node, &reason),
+        (Some(reason), _) => new.drain(node, reason),
         (None, Service::Left) => new.resume(node),
         (None, Service::In | Service::Broken(_)) => Ok(()),
     }
 }
 
-/// Lets the usual paths lead to Muster, and names the scripts that still call Slurm's commands.
-fn take_commands(site: &Site) -> Result<(), String> {
-    if shared_files::kind_of(USUAL.as_ref()).is_none() {
-        diversions::add(command_names(), &own_program()?)
-            .map_err(|why| format!("cannot replace Slurm's commands: {why}"))?;
-    }
+/// Fails if a script calls a command of Slurm that is not among those that are `replaced`.
+fn check_scripts(site: &Site, replaced: &[PathBuf]) -> Result<(), String> {
+    // `/bin` may be a link to `/usr/bin`.
+    let stays = |command: &PathBuf| !replaced.iter().any(|usual| is_same_file(usual, command));
+    let (conf, mut lines) = (Home::of_host().conf_copy(), Vec::new());
     for (key, pattern) in site.config.node_programs() {
-        for path in programs(pattern) {
-            for command in Script::read(&path).foreign_commands() {
-                REPORTER.error(&format!(
-                    "{key} {} calls {}, which stays Slurm's and fails here",
-                    path.display(),
-                    command.display()
-                ));
-            }
+        for path in programs(&conf.with_file_name(pattern).to_string_lossy()) {
+            let commands = Script::read(&path).foreign_commands().into_iter().filter(stays);
+            lines.extend(commands.map(|command| format!("{key} {} calls {}", path.display(), command.display())));
         }
     }
-    Ok(())
-}
-
-fn command_names() -> impl Iterator<Item = &'static str> {
-    VERBS.iter().map(|(name, _)| *name)
+    if lines.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "{}\nThese commands cannot be replaced, and would fail after the move. Let the scripts use those in /usr/lib/muster/bin \
+         if {} exists, or add --force",
+        lines.join("\n"),
+        Home::of_host().moved().display()
+    ))
 }

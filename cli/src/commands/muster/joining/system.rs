@@ -5,15 +5,15 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-use muster_channel::Home;
+use muster_channel::{Home, SITE_CONF};
 use muster_dialect::hostlist;
 use muster_proto::import::LEFT_TO_SLURM;
 use tokio::process::Command;
 use tokio::time::timeout;
 
 use super::super::import::nodes::{LEFT_TO_MUSTER, SILENT, first_reason};
-use super::super::links::{failure_at, is_same_file, own_program};
-use crate::commands::diversions::{DIVERTED, USUAL};
+use super::super::links::failure_at;
+use crate::commands::diversions::{DIVERTED, USUAL, is_musters};
 use crate::connect::block_on;
 
 /// Longer than the commands of both systems wait for a controller.
@@ -24,7 +24,7 @@ pub(super) struct System {
     /// With this reason, it leaves a node to the other system.
     reason: &'static str,
     /// The folder of its commands. `None`: this program has them.
-    pub(super) folder: Option<PathBuf>,
+    folder: Option<PathBuf>,
     conf: Option<OsString>,
 }
 
@@ -44,13 +44,14 @@ impl System {
     }
 
     pub(super) fn slurm() -> Result<Self, String> {
-        let (program, path) = (own_program()?, std::env::var_os("PATH").unwrap_or_default());
+        let path = std::env::var_os("PATH").unwrap_or_default();
         let mut folders =
             [PathBuf::from(DIVERTED)].into_iter().chain(std::env::split_paths(&path)).chain([USUAL.into()]);
-        let is_slurms = |scontrol: PathBuf| scontrol.is_file() && !is_same_file(&scontrol, &program);
+        let is_slurms = |scontrol: PathBuf| scontrol.is_file() && !is_musters(&scontrol);
         let folder =
             folders.find(|folder| is_slurms(folder.join("scontrol"))).ok_or("Slurm's scontrol is not in PATH")?;
         let conf = std::env::var_os("SLURM_CONF").filter(|path| Path::new(path) != Home::of_host().conf_copy());
+        let conf = conf.or_else(|| renamed_conf().map(Into::into));
         Ok(Self { name: "Slurm", reason: LEFT_TO_MUSTER, folder: Some(folder), conf })
     }
 
@@ -115,4 +116,9 @@ impl System {
         }
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
+}
+
+/// The guide of 0.4.0 has renamed Slurm's file on a node that moved.
+pub(super) fn renamed_conf() -> Option<PathBuf> {
+    Some(PathBuf::from(format!("{SITE_CONF}.old"))).filter(|path| path.exists() && !Path::new(SITE_CONF).exists())
 }

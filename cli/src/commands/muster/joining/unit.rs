@@ -30,8 +30,16 @@ impl Unit {
         self.change(&["disable", "--now"])
     }
 
-    pub(super) fn is_active(self) -> bool {
-        systemctl(&["is-active", self.0]).is_ok_and(|it| it.status.success())
+    /// Keeps an update of its package from enabling it, or allows that again. A unit in `/etc` cannot be masked, and has no package.
+    pub(super) fn set_masked(self, is_masked: bool) {
+        let _ = self.change(&[if is_masked { "mask" } else { "unmask" }]);
+    }
+
+    /// Whether it runs, or starts at the next boot.
+    pub(super) fn is_on(self) -> bool {
+        ["is-active", "is-enabled"]
+            .into_iter()
+            .any(|verb| systemctl(&[verb, self.0]).is_ok_and(|it| it.status.success()))
     }
 
     /// Whether it is installed under this name, and is no alias of another unit.
