@@ -14,9 +14,10 @@ submit -J plain
 submit -J partition -p short,long
 submit -J account -A Lab
 submit -J qos -q High
-submit -J nodes -x 'gpu[07-09],other' -C 'fast|skylake' --prefer rome --reservation course
+submit -J nodes -x 'gpu[07-09],other' -C 'fast|skylake' --prefer CPU_GEN:RME --reservation course
 for filter in -pshort -plong -Alab -qhigh -pmain; do show "squeue$filter" squeue -h -o %j -S i "$filter"; done
 show kept squeue -h -n nodes -o '%x %f'
+show together sh -c 'for n in 1 2 3 4 5 6; do sbatch --test-only -x "x[$n-$((n + 2))]" -q same --wrap true 2>&1 & done | grep -c "to start"'
 show sinfo sinfo -h -p short -o '%P %N'
 show all sinfo -h -o %N
 show feature sbatch -C skylake --wrap true
@@ -35,6 +36,7 @@ squeue-Alab=account
 squeue-qhigh=qos
 squeue-pmain=plain account qos nodes
 kept=gpu[07-09],other fast|skylake
+together=6
 sinfo=short n1
 all=n1
 feature=sbatch: error: Batch job submission failed: Requested node configuration is not available

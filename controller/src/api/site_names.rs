@@ -10,6 +10,7 @@ use muster_model::cluster::Cluster;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::command::Body;
 use muster_proto::durable::{AccountingChange, AddQos, ChangeAccounting, CreateNodes, JobSpec, UpdatePartition};
+use sha2::{Digest, Sha256};
 
 use super::call::Call;
 use super::disk_space::Purpose;
@@ -27,20 +28,29 @@ impl Call<'_> {
         }
         // The outer job is its reservation.
         spec.policy.reservation.clear();
-        self.create(self.member.local.read(|cluster| creations(cluster, spec))).await;
+        let spec = &*spec;
+        self.create(|cluster| creations(cluster, spec)).await;
     }
 
     /// For the `--exclude` of a step.
     pub(super) async fn create_excluded_nodes(&self, list: &str) {
         if self.controller.settings.is_inside {
-            self.create(self.member.local.read(|cluster| new_nodes(cluster, list))).await;
+            self.create(|cluster| new_nodes(cluster, list)).await;
         }
     }
 
-    async fn create(&self, bodies: Vec<Body>) {
-        for body in bodies {
-            // Another submit may have created it meanwhile.
-            let _ = Box::pin(self.propose_preparing(body, Purpose::NewWork)).await;
+    /// A command is refused if another submit has created one of its names meanwhile. Then fewer are missing.
+    async fn create(&self, missing: impl Fn(&Cluster) -> Vec<Body>) {
+        let mut tried = Vec::new();
+        loop {
+            let bodies = self.member.local.read(&missing);
+            if bodies.is_empty() || bodies == tried {
+                return;
+            }
+            for body in bodies.clone() {
+                let _ = Box::pin(self.propose_preparing(body, Purpose::NewWork)).await;
+            }
+            tried = bodies;
         }
     }
 }
@@ -85,7 +95,9 @@ fn new_features(cluster: &Cluster, expression: &str) -> Vec<Body> {
     let is_known = |name: &str| inventory.node_types.iter().any(|kind| kind.features.iter().any(|it| it == name));
     let names = expression.split(OPERATORS).filter_map(|word| word.split('*').next()).map(str::trim);
     let names: BTreeSet<&str> = names.filter(|name| !name.is_empty() && !is_known(name)).collect();
-    names.into_iter().map(|name| future_nodes(format!("outside-{name}"), Some(name))).collect()
+    // A feature may have characters that the name of a node may not.
+    let node_of = |name: &str| format!("outside-{}x", hex::encode(&Sha256::digest(name)[..8]));
+    names.into_iter().map(|name| future_nodes(node_of(name), Some(name))).collect()
 }
 
 fn future_nodes(names: String, feature: Option<&str>) -> Body {
