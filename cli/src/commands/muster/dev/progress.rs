@@ -1,4 +1,4 @@
-//! Says what the start of a private cluster waits for. It gives up only on a node that keeps reporting a fault.
+//! Says what the start of a private cluster waits for. It gives up only on a node that has reported a fault.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -16,7 +16,8 @@ const SLOW_AFTER: Duration = Duration::from_secs(7);
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 /// The same message is printed again after this time.
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
-const FAULT_MAX: Duration = Duration::from_secs(120);
+/// A node that is still missing so long after a warning will not come.
+const FAULT_MAX: Duration = Duration::from_secs(300);
 /// Causes that one message lists.
 const CAUSES_MAX: usize = 5;
 

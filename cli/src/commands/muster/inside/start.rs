@@ -37,7 +37,11 @@ pub(super) async fn start<'a>(
     await_nodes(processes, starters).await?;
     for controller in &layout.controllers[1..] {
         processes.progress.waits_for(&controller.name);
-        processes.run_patiently(&["replica", "add", &controller.name]).await?;
+        let words = ["replica", "add", &controller.name];
+        tokio::select! {
+            added = processes.run_patiently(&words) => added?,
+            why = starters.failure() => return Err(why),
+        };
     }
     Ok(layout)
 }
@@ -67,12 +71,22 @@ async fn found(layout: &Layout<'_>, folder: &Folder, processes: &mut Processes) 
 
 /// No job needs an account here, but tools such as Snakemake look theirs up.
 async fn add_accounts(job: Option<&OuterJob>, processes: &mut Processes) -> Result<(), String> {
-    for account in job.iter().flat_map(|job| &job.accounts).filter(|account| *account != "root") {
-        processes.run(&["sacctmgr", "-i", "add", "account", &format!("name={account}")]).await?;
-        let user = format!("name={}", own_name());
-        processes.run(&["sacctmgr", "-i", "add", "user", &user, &format!("account={account}")]).await?;
+    let Some((own, others)) = job.and_then(|job| job.accounts.split_first()) else { return Ok(()) };
+    add_account(own, processes).await?;
+    if !others.is_empty() {
+        let _can_do_without = add_account(&others.join(","), processes).await;
     }
     Ok(())
+}
+
+/// `names`: a list with commas.
+async fn add_account(names: &str, processes: &mut Processes) -> Result<(), String> {
+    if names == "root" {
+        return Ok(());
+    }
+    processes.run(&["sacctmgr", "-i", "add", "account", &format!("name={names}")]).await?;
+    let user = format!("name={}", own_name());
+    processes.run(&["sacctmgr", "-i", "add", "user", &user, &format!("account={names}")]).await.map(drop)
 }
 
 async fn await_nodes(processes: &mut Processes, starters: &mut Starters) -> Result<(), String> {

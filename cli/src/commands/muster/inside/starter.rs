@@ -75,7 +75,11 @@ async fn run_daemons(folder: &Folder) -> Result<(), String> {
             signal = warnings.next() => {
                 print(&(warning_line(signal) + "\n"));
             }
-            Some(ended) = controller.next_exit() => REPORTER.error(&ended),
+            Some(ended) = controller.next_exit() => {
+                REPORTER.error(&ended);
+                // This ends a start. A cluster that runs does without the controller.
+                print(&Report::failure_line());
+            }
             Some(ended) = node.next_exit() => return Err(folder.with_log(&ended, &report.node)),
         }
     }

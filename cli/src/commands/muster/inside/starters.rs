@@ -80,6 +80,11 @@ impl Starters {
         self.reports.try_recv().map_or(Ok(()), |report| report.map(drop))
     }
 
+    /// Waits for that.
+    pub(super) async fn failure(&mut self) -> String {
+        self.reports.recv().await.and_then(Result::err).unwrap_or_else(|| "all nodes have ended".to_owned())
+    }
+
     /// Standard input keeps the keys out of command lines, variables and shared file systems.
     pub(super) async fn send(&mut self, setup: &Setup) -> Result<(), String> {
         self.write(&setup.line()).await
