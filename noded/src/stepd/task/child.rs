@@ -233,6 +233,9 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String], of_login: Op
             return LAUNCH_FAILED;
         }
     }
+    if context.enclosure.container.is_none() {
+        super::tmpdir::provide(&mut env, task.local == 0);
+    }
     if let Some(Err(errno)) = context.stops_at_exec.then(debugger::stop_at_exec) {
         return fail(&format!("cannot stop the task for the debugger: {}", errno.desc()));
     }

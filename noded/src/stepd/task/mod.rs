@@ -12,3 +12,4 @@ pub(crate) mod notice;
 pub(crate) mod opening;
 pub(crate) mod plugins;
 pub(crate) mod start_report;
+mod tmpdir;
