@@ -47,6 +47,12 @@ impl Call<'_> {
         match subject(&body) {
             Some(subject) => {
                 let wants_partitions = matches!(&body, request::Body::ListNodes(it) if it.with_partitions);
+                let mut body = body;
+                if let request::Body::ListJobs(request) = &mut body
+                    && request.without_hidden
+                {
+                    request.of_other_groups = views::of_other_groups(self.controller, self.member, self.caller).await;
+                }
                 let mut listing = self.listing(subject, body, age).await?;
                 if wants_partitions {
                     listing = listing.merged_with(&self.partitions_of_node_list().await?);

@@ -36,14 +36,11 @@ pub(crate) async fn jobs<'a>(
     }
     let context = DisplayContext::of(member);
     let partitions = &context.inventory.partitions;
-    if request.without_hidden && partitions.values().any(|it| it.rules.hidden) {
-        records.retain(|job| {
-            !job.spec()
-                .policy
-                .partitions
-                .split(',')
-                .all(|name: &str| partitions.get(name).is_some_and(|it| it.rules.hidden))
-        });
+    let hidden =
+        partitions.values().map(|it| &it.rules).filter(|it| it.hidden || request.of_other_groups.contains(&it.name));
+    let hidden: Vec<&str> = hidden.map(|rules| rules.name.as_str()).collect();
+    if request.without_hidden && !hidden.is_empty() {
+        records.retain(|job| !job.spec().policy.partitions.split(',').all(|name| hidden.contains(&name)));
     }
     let list = JobList { index, now_ms: context.now_ms, ..JobList::default() };
     let by_task = request.one_row_a_task;

@@ -77,7 +77,7 @@ pub(crate) use job_rows::ListedJob;
 pub(crate) use node::nodes;
 pub(crate) use node_census::{Amounts, NodeFigures, node_census};
 pub(crate) use now::{is_hidden_job, job_nodes, job_now, step_now};
-pub(crate) use partition::partitions;
+pub(crate) use partition::{of_other_groups, partitions};
 pub(crate) use power::power_rules;
 pub(crate) use priorities::priorities;
 pub(crate) use records::records;

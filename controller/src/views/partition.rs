@@ -39,21 +39,34 @@ pub(crate) async fn partitions(
         return Err(Refusal::slurm(errno::ESLURM_INVALID_PARTITION_NAME));
     }
     found.sort_by_key(|partition| partition.order);
-    let groups = match !caller.admin && found.iter().any(|it| it.allow_groups.is_some()) {
-        true => groups_of_ordinary_user(controller, member, caller.uid, &found).await,
-        false => None,
-    };
+    let groups = groups_of_ordinary_user(controller, member, caller, &found).await;
     Ok(PartitionList { partitions: found.iter().map(|it| info(&context, it, groups.as_ref())).collect() })
+}
+
+/// The names of the partitions that are closed to the caller's groups. Listings treat them as hidden.
+pub(crate) async fn of_other_groups(
+    controller: &ControllerContext,
+    member: &ReplicaContext,
+    caller: &Caller,
+) -> Vec<String> {
+    let closed: Vec<Arc<Partition>> = member
+        .local
+        .read(|cluster| cluster.partitions.iter().filter(|it| it.allow_groups.is_some()).cloned().collect());
+    let Some(groups) = groups_of_ordinary_user(controller, member, caller, &closed).await else { return Vec::new() };
+    closed.iter().filter(|it| is_of_other_groups(it, &groups)).map(|it| it.name.clone()).collect()
 }
 
 /// `None`: an operator, or the name service does not answer. No partition is hidden then.
 async fn groups_of_ordinary_user(
     controller: &ControllerContext,
     member: &ReplicaContext,
-    uid: u32,
+    caller: &Caller,
     partitions: &[Arc<Partition>],
 ) -> Option<GroupNames> {
-    let user = controller.users.by_uid(uid).await.ok()??;
+    if caller.admin || partitions.iter().all(|it| it.allow_groups.is_none()) {
+        return None;
+    }
+    let user = controller.users.by_uid(caller.uid).await.ok()??;
     let level = member.local.read(|cluster| cluster.accounting.admin_level(&user.name));
     if level != AdminLevel::None {
         return None;
