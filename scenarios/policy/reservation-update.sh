@@ -22,6 +22,12 @@ update duration=20
 expect 00:20:00 "$(shown reservation r1 Duration)"
 update nodes=n2,n3
 expect "n[2-3] 2 16" "$(shown reservation r1 Nodes) $(shown reservation r1 NodeCnt) $(shown reservation r1 CoreCnt)"
+update nodes+=n1
+update 'nodes-=n[1-2]'
+expect n3 "$(shown reservation r1 Nodes)"
+update 'nodes=+n[1-2],-n1'
+expect "n[2-3]" "$(shown reservation r1 Nodes)"
+expect_part 'Invalid node name' "$(words scontrol update reservation=r1 'nodes-=n[2-3]')" "no node is left"
 update flags+=maint
 expect MAINT,SPEC_NODES "$(shown reservation r1 Flags)"
 await 10 maint sinfo -h -p main -n n3 -o %t

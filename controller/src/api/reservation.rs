@@ -1,8 +1,9 @@
 //! Reservations: names of users become uids, and `Skip` gets the time of the next occurrence.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use muster_dialect::errno;
+use muster_dialect::{errno, hostlist};
 use muster_model::cluster::Feature;
 use muster_proto::durable::{DeleteReservation, NameListChange, PutReservation, command, name_list_change::How};
 
@@ -51,6 +52,10 @@ impl Call<'_> {
                 ),
             }
         }
+        if let Some(changes) = request.nodes.as_deref().filter(|list| list.starts_with(['+', '-'])) {
+            let changed = self.changed_nodes(&request.name, changes);
+            request.nodes = Some(changed.ok_or_else(|| Refusal::slurm(errno::ESLURM_INVALID_NODE_NAME))?);
+        }
         request.skip_to_ms = 0;
         if request.skip {
             let now_ms = self.member.now_ms();
@@ -58,6 +63,23 @@ impl Call<'_> {
             request.skip_to_ms = row.map_or(0, |row| next_start_ms(&row, now_ms));
         }
         self.change(command::Body::PutReservation(request)).await
+    }
+
+    /// The nodes of a reservation after changes such as `+n1,-n[2-4]`. `None`: a name is wrong, or no node would be left.
+    fn changed_nodes(&self, reservation: &str, changes: &str) -> Option<String> {
+        self.member.local.read(|cluster| {
+            let reserved = cluster.reservations.row(reservation).into_iter().flat_map(|row| &row.nodes);
+            let mut names: BTreeSet<&str> =
+                reserved.filter_map(|it| Some(cluster.nodes.get(it.node)?.name())).collect();
+            for change in changes.replace(",+", " +").replace(",-", " -").split(' ') {
+                let (sign, list) = change.split_at_checked(1)?;
+                for name in hostlist::parse(list).ok()? {
+                    let name = cluster.nodes.by_name(&name)?.name();
+                    _ = if sign == "+" { names.insert(name) } else { names.remove(name) };
+                }
+            }
+            Some(hostlist::fold_sorted(&Vec::from_iter(names))).filter(|list| !list.is_empty())
+        })
     }
 
     /// The users with an account that are in the reservation's groups after this change. `None`: unknown, or too many.

@@ -1,5 +1,6 @@
 //! The words of `scontrol create reservation` and `scontrol update reservation`.
 
+use muster_dialect::hostlist;
 use muster_dialect::job_conditions::is_blank;
 use muster_dialect::time::{TimeLimit, UNLIMITED_S, parse_seconds};
 use muster_dialect::tres::TresName;
@@ -123,7 +124,7 @@ pub fn flag_word(flag: ReservationFlag) -> &'static str {
 pub(super) fn set(put: &mut PutReservation, key: &str, how: How, value: &str, instant: ReadTime) -> Result<(), Wrong> {
     let invalid = || Wrong::Word(String::new());
     if how != How::Set
-        && !["accounts", "allowedpartitions", "duration", "flags", "groups", "qos", "users"].contains(&key)
+        && !["accounts", "allowedpartitions", "duration", "flags", "groups", "nodes", "qos", "users"].contains(&key)
     {
         return Err(invalid());
     }
@@ -152,6 +153,12 @@ pub(super) fn set(put: &mut PutReservation, key: &str, how: How, value: &str, in
         "features" => put.features = Some(value.to_owned()),
         "licenses" => put.licenses = Some(value.to_owned()),
         "maxstartdelay" => put.max_start_delay_s = Some(seconds(value).ok_or_else(invalid)?),
+        "nodes" if how != How::Set => {
+            let sign = if how == How::Add { '+' } else { '-' };
+            let names = hostlist::parse(value).map_err(|_| invalid())?;
+            let changes = put.nodes.take().into_iter().chain(names.iter().map(|name| format!("{sign}{name}")));
+            put.nodes = Some(Vec::from_iter(changes).join(","));
+        }
         "nodes" => put.nodes = Some(value.to_owned()),
         "partitionname" => put.partition = Some(value.to_owned()),
         "reservationname" => value.clone_into(&mut put.name),
