@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use muster_channel::BoxFuture;
-use muster_model::cluster::mail::is_address;
+use muster_model::cluster::mail::is_address_or_messenger;
 
 use super::program::{self, ProgramCall, ProgramKind};
 
@@ -39,7 +39,7 @@ impl Mailer for MailProg {
         let (program, mail) = (program.to_owned(), mail.clone());
         Box::pin(async move {
             // Also checked when the job was submitted. This is the last check before the program gets it as an argument.
-            if !is_address(&mail.to) {
+            if !is_address_or_messenger(&mail.to) {
                 return Err(format!("{:?} is not an address", mail.to));
             }
             let mut variables = mail.variables;

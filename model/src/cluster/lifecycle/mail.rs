@@ -18,8 +18,18 @@ const ADDRESSES_BYTES_MAX: usize = 1_024;
 /// Whether `text` consists only of user names or addresses, separated by commas. Mail programs interpret `|` as a
 /// command, `/` and `+` as a file, and `-` as an option.
 pub fn is_address(text: &str) -> bool {
+    is_address_with(text, b"._+@-")
+}
+
+/// Like [`is_address`], but an address may also name a messenger for the site's `MailProg`, as in `slack:@alice`.
+pub fn is_address_or_messenger(text: &str) -> bool {
+    // sendmail reads the file after `:include:`.
+    is_address_with(text, b"._+@-:") && !text.split(',').any(|address| address.starts_with(':'))
+}
+
+fn is_address_with(text: &str, signs: &[u8]) -> bool {
     let is_one = |address: &str| {
-        let known = |byte: u8| byte.is_ascii_alphanumeric() || b"._+@-".contains(&byte);
+        let known = |byte: u8| byte.is_ascii_alphanumeric() || signs.contains(&byte);
         (1..=ADDRESS_BYTES_MAX).contains(&address.len())
             && !address.starts_with(['+', '-'])
             && address.bytes().all(known)
@@ -29,23 +39,23 @@ pub fn is_address(text: &str) -> bool {
 
 const ADDRESS_RULE: &str = "only letters, digits and . _ + @ - are allowed, and no + or - at the beginning";
 
-/// Whether the job's mails can be sent. Empty: to the job's user.
-pub(super) fn is_recipient(text: &str) -> bool {
-    text.is_empty() || is_address(text)
-}
-
-/// For the user of a new job that will get no mail; else empty.
-pub(crate) fn address_warning(notify: &Notify) -> String {
-    match notify.mail_types == 0 || is_recipient(&notify.mail_user) {
-        true => String::new(),
-        false => format!("warning: no mail is sent to {:?}: {ADDRESS_RULE}", notify.mail_user),
-    }
-}
-
 impl Cluster {
+    /// Whether the job's mails can be sent. Empty: to the job's user.
+    pub(super) fn is_recipient(&self, text: &str) -> bool {
+        text.is_empty() || is_address(text) || (self.has(Feature::MessengerAddresses) && is_address_or_messenger(text))
+    }
+
+    /// For the user of a new job that will get no mail; else empty.
+    pub(crate) fn address_warning(&self, notify: &Notify) -> String {
+        match notify.mail_types == 0 || self.is_recipient(&notify.mail_user) {
+            true => String::new(),
+            false => format!("warning: no mail is sent to {:?}: {ADDRESS_RULE}", notify.mail_user),
+        }
+    }
+
     /// By the current rules, a job is taken with any address.
     pub(crate) fn check_address(&self, text: &str) -> Result<(), Refusal> {
-        match self.has(Feature::AnyMailAddress) || is_recipient(text) {
+        match self.has(Feature::AnyMailAddress) || self.is_recipient(text) {
             true => Ok(()),
             false => Err(Refusal::new(errno::SLURM_ERROR, format!("Invalid mail address {text:?}: {ADDRESS_RULE}"))),
         }
@@ -85,9 +95,11 @@ mod tests {
             "$(id)",
             "`id`",
             "<a@x>",
+            "a,:include:file",
         ];
         for bad in bad.into_iter().chain([&long[..]]) {
-            assert!(!is_address(bad), "{bad}");
+            assert!(!is_address_or_messenger(bad), "{bad}");
         }
+        assert!(is_address_or_messenger("slack:@alice,telegram:123") && !is_address("slack:@alice"));
     }
 }

@@ -6,7 +6,7 @@ use muster_dialect::state::JobState;
 use muster_proto::durable::{ArrayMailRow, Interruption, MailFacts, OutboxRow};
 
 use crate::cluster::feature::Feature;
-use crate::cluster::lifecycle::mail::{USER_MAILS_MAX, is_recipient};
+use crate::cluster::lifecycle::mail::USER_MAILS_MAX;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 
@@ -73,7 +73,7 @@ impl Cluster {
 
     fn add_mail(&mut self, job: &Job, event: u32, array: Option<ArrayMailRow>, warning: String) {
         let (row, notify, user) = (&job.row, &job.spec().notify, &job.spec().identity);
-        let is_unsafe = self.has(Feature::AnyMailAddress) && !is_recipient(&notify.mail_user);
+        let is_unsafe = self.has(Feature::AnyMailAddress) && !self.is_recipient(&notify.mail_user);
         if is_unsafe || self.outbox.count_of(user.uid) >= USER_MAILS_MAX {
             return;
         }

@@ -14,7 +14,6 @@ use super::filtered::{filter_message, is_privileged};
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
 use crate::cluster::feature::Feature;
-use crate::cluster::lifecycle::mail::address_warning;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -36,7 +35,7 @@ impl Cluster {
         self.check_dependency_room(&spec)?;
         let job = self.first_record(is_privileged, spec, pending_tasks);
         self.keep_blobs(command, job.spec())?;
-        let message = filter_message(command.filtered.as_ref()) + &address_warning(&job.spec().notify);
+        let message = filter_message(command.filtered.as_ref()) + &self.address_warning(&job.spec().notify);
         let answer = Answer { sluid: job.sluid(), job_id: job.row.job_id, message, ..done() };
         self.counters().submitted += 1;
         let startable_now = job.row.eligible_ms != 0 && job.row.eligible_ms <= self.now_ms();
