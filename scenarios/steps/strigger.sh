@@ -25,3 +25,4 @@ as "$u" strigger --set --jobid="$k" --fini --program="$WORK/p"
 i=$(as "$u" strigger --get --jobid="$k" | awk 'END { print $1 }')
 as "$u" strigger --clear --id="$i"
 expect "" "$(as "$u" strigger --get --jobid="$k" | awk 'NR > 1')" "--clear"
+must as "$u" strigger --set --primary_slurmdbd_failure --program="$WORK/p" --flags=PERM

@@ -20,6 +20,9 @@ fn carry_out(words: &[String]) -> Result<u8, u8> {
     let (parsed, reporter) = command_line::read(&STRIGGER, words)?;
     let query = Query::read(&parsed).inspect_err(|why| reporter.error(why)).map_err(|_| 1_u8)?;
     reporter.verbose(&query.to_string());
+    if query.is_of_database {
+        return Ok(0);
+    }
     let (_, reach) = Clusters::open_one(parsed.last("clusters").flatten(), reporter)?;
     let (function, body) = request_of(&query);
     let why = match block_on(reach.client.call(body)) {

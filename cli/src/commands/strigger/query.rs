@@ -13,6 +13,13 @@ use crate::request::command_line::{check_condition, values_of};
 /// Largest `--offset`, seconds, as in Slurm.
 const OFFSET_S_MAX: u32 = 32_000;
 const CLEAR_OPTIONS: [&str; 8] = ["clear", "clusters", "id", "jobid", "noheader", "quiet", "user", "verbose"];
+const DATABASE_EVENTS: [&str; 5] = [
+    "primary_database_failure",
+    "primary_database_resumed_operation",
+    "primary_slurmctld_acct_buffer_full",
+    "primary_slurmdbd_failure",
+    "primary_slurmdbd_resumed_operation",
+];
 const EVENT_PREFIX: &str = "TRIGGER_EVENT_";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,6 +38,8 @@ pub(super) struct Query {
     pub(super) user: Option<u32>,
     /// `--node`, with or without names.
     pub(super) of_nodes: bool,
+    /// It names only events of slurmdbd and its database. They never happen, so such a trigger is not stored.
+    pub(super) is_of_database: bool,
 }
 
 impl Query {
@@ -47,7 +56,8 @@ impl Query {
         }
         let user = parsed.last("user").flatten().map(|name| user_id(name).map_err(|_| format!("Invalid user {name}")));
         let (trigger, id) = (trigger(parsed)?, number(parsed, "id")?);
-        let query = Self { mode, trigger, id, user: user.transpose()?, of_nodes: parsed.has("node") };
+        let is_of_database = trigger.events.is_empty() && DATABASE_EVENTS.iter().any(|event| parsed.has(event));
+        let query = Self { mode, trigger, id, user: user.transpose()?, of_nodes: parsed.has("node"), is_of_database };
         if let Some(why) = query.mistake() {
             return Err(why.to_owned());
         }
@@ -92,7 +102,7 @@ impl Query {
                 "You must specify a --id, --jobid, or --user to clear"
             }
             Mode::Clear | Mode::Get => return None,
-            Mode::Set if trigger.events.is_empty() => {
+            Mode::Set if trigger.events.is_empty() && !self.is_of_database => {
                 "You must specify a trigger (--down, --up, --reconfig, --time, --fini, ...)"
             }
             Mode::Set if trigger.program.is_empty() => "You must specify a --program value",

@@ -30,19 +30,19 @@ pub const STRIGGER: Table = Table {
         Opt::short('o', "offset", Required).about("seconds", "run so long after the event; negative: before it"),
         Opt::short('h', "primary_database_failure", No)
             .about("", "the database fails")
-            .refused("there is no separate database"),
+            .met("there is no separate database"),
         Opt::short('H', "primary_database_resumed_operation", No)
             .about("", "the database answers again")
-            .refused("there is no separate database"),
+            .met("there is no separate database"),
         Opt::short('g', "primary_slurmdbd_failure", No)
             .about("", "slurmdbd fails")
-            .refused("there is no separate database"),
+            .met("there is no separate database"),
         Opt::short('G', "primary_slurmdbd_resumed_operation", No)
             .about("", "slurmdbd answers again")
-            .refused("there is no separate database"),
+            .met("there is no separate database"),
         Opt::short('e', "primary_slurmctld_acct_buffer_full", No)
             .about("", "the buffer for slurmdbd is full")
-            .refused("there is no separate database"),
+            .met("there is no separate database"),
         Opt::short('a', "primary_slurmctld_failure", No).about("", "the first controller fails"),
         Opt::short('b', "primary_slurmctld_resumed_control", No).about("", "the first controller becomes leader"),
         Opt::short('A', "primary_slurmctld_resumed_operation", No).about("", "the first controller answers again"),
