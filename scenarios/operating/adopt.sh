@@ -18,6 +18,10 @@ expect "slurm.conf SchedulerParameters=defer / slurmdbd.conf StoragePass" "$(row
 expect_match "job_submit.lua the file .* / plugstack.conf gate.so / slurm.conf JobSubmitPlugins, MaxJobCount" "$(rows enforced)"
 expect_part "SchedulerParameters=defer,bf_window=60,bf_job_part_count_reserve=0" "$OUT"
 expect_part "PreemptParameters=suspend_grace_time=2" "$OUT"
+cp -r site policies
+printf '%s\n' PurgeJobAfter=90days ArchiveJobs=yes ArchiveDir=/archive ArchiveSteps=no >>policies/slurmdbd.conf
+expect_part 'DIFFERS slurmdbd.conf ArchiveDir=/archive, ArchiveJobs=yes, PurgeJobAfter=90days: add these lines' \
+  "$(words muster adopt policies --dry-run | tr -s ' ')"
 [[ $OUT != *secret* ]] || wrong "the password is printed"
 
 run muster config check site/slurm.conf

@@ -4,7 +4,7 @@ use super::super::config::Config;
 use super::super::extensions::TOPOLOGY_YAML;
 use super::super::job_container::JobContainerFile;
 use super::super::lexer::{Pair, pairs};
-use super::super::retention::Retention;
+use super::super::retention::{Records, Retention};
 use super::{Effect, Verdict};
 
 /// Their names, in the directory of slurm.conf.
@@ -26,7 +26,7 @@ pub const OTHER_FILES: [&str; 15] = [
     "topology.yaml",
 ];
 
-/// The verdicts on one of [`OTHER_FILES`]. They never have a value of the file: slurmdbd.conf has a password.
+/// The verdicts on one of [`OTHER_FILES`]. Of slurmdbd.conf, which has a password, they have only the values of policies.
 pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
     let verdict = |(effect, remark, what): (Effect, &str, String)| Verdict {
         effect,
@@ -56,7 +56,13 @@ pub fn other_file(name: &str, text: &str, config: &Config) -> Vec<Verdict> {
     }
     match name {
         "acct_gather.conf" => config.energy().read_file(text).into_iter().map(of_acct_gather).map(verdict).collect(),
-        "slurmdbd.conf" => pairs(text).map(|pair| verdict(of_slurmdbd(&pair, config))).collect(),
+        "slurmdbd.conf" => {
+            let of_pair = |pair: Pair| match missing_policy(&pair, config) {
+                Some(line) => verdict((Effect::Differs, "add these lines to slurm.conf, all together", line)),
+                None => verdict(of_slurmdbd(&pair, config)),
+            };
+            pairs(text).map(of_pair).collect()
+        }
         "resources.yaml" => whole(Effect::NotEnforced, "hierarchical resources are not counted"),
         "knl_generic.conf" | "scrun.lua" if pairs(text).next().is_some() => {
             whole(Effect::Differs, "the file is not read, so its settings do not hold")
@@ -71,6 +77,21 @@ fn of_acct_gather((key, why_ignored): (String, Option<&'static str>)) -> (Effect
     (effect, remark, key)
 }
 
+/// The line that slurm.conf needs for a policy of slurmdbd.conf. An archive counts as one, because a purge must not come without it.
+fn missing_policy(pair: &Pair, config: &Config) -> Option<String> {
+    let is = |key: &str| pair.key.eq_ignore_ascii_case(key);
+    let is_on = ["yes", "true", "1"].contains(&&pair.value.to_ascii_lowercase()[..]);
+    let kept = &config.retention;
+    let lacks = |(records, purge, archive): &(Records, &str, &str)| {
+        let other_age = pair.value.parse().is_ok_and(|age| kept.ages.get(records) != Some(&age));
+        (is(purge) && other_age) || (is(archive) && is_on && !kept.archived.contains(records))
+    };
+    let is_missing = Records::KEYS.iter().any(lacks)
+        || (is("ArchiveDir") && kept.directory.is_empty())
+        || (is("TrackWCKey") && is_on && !config.track_wckey);
+    is_missing.then(|| format!("{}={}", pair.key, pair.value))
+}
+
 fn of_slurmdbd(pair: &Pair, config: &Config) -> (Effect, &'static str, String) {
     let (key, value) = (pair.key.to_ascii_lowercase(), pair.value.to_ascii_lowercase());
     let is_on = ["yes", "true", "1"].contains(&&value[..]);
@@ -82,6 +103,7 @@ fn of_slurmdbd(pair: &Pair, config: &Config) -> (Effect, &'static str, String) {
         "trackwckey" => (Effect::Ignored, "the same key of slurm.conf counts"),
         "defaultqos" => (Effect::Differs, "a new cluster has the QOS normal: set another with sacctmgr"),
         "maxquerytimerange" => (Effect::Differs, "users may ask for any period"),
+        "archivescript" => (Effect::Differs, "no script gets the records before a purge: use ArchiveDir"),
         _ if Retention::is_key(&key) => (Effect::Ignored, "the same key of slurm.conf counts"),
         _ => (Effect::Ignored, "there is no slurmdbd and no database"),
     };
