@@ -66,18 +66,22 @@ pub(super) async fn submit(call: &mut RestCall) -> Result<Answer, Problem> {
     let DraftForm { draft, from, before, copies_environment } = call.own_body()?;
     call.name = from;
     let old = if call.name.is_empty() { None } else { Some(own_batch_job(call).await?.first().clone()) };
+    // The old script may need `module`, or a `PATH` of the user's profile.
+    let logs_in = old.is_some() && !copies_environment;
     let inherited = match &old {
         Some(job) if copies_environment => environment(call, job)?.ok_or_else(|| {
             wrong("copies_environment", "The environment of that job is no longer kept. Submit this one without it")
         })?,
         _ => {
             let User { name, home, .. } = user(call).await?;
-            Bytes::from(format!("PATH=/usr/local/bin:/usr/bin:/bin\0HOME={home}\0USER={name}\0LOGNAME={name}"))
+            let path = if logs_in { "" } else { "PATH=/usr/local/bin:/usr/bin:/bin\0" };
+            Bytes::from(format!("{path}HOME={home}\0USER={name}\0LOGNAME={name}"))
         }
     };
     let old = old.map(|job| *job.spec);
     let job = in_context(call, move |context| draft.into_job(&before, old.as_ref(), &inherited, context)).await?;
-    let (job, warnings) = job.map_err(|why| wrong("draft", why))?;
+    let (mut job, warnings) = job.map_err(|why| wrong("draft", why))?;
+    job.spec.export_none |= logs_in;
     for warning in warnings {
         call.warnings.add(warning, "#/draft/");
     }

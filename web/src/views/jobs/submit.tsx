@@ -112,7 +112,7 @@ function Editor(props: Editing) {
   return (
     <Form verb="Submit" run={run}>
       {old?.remarks.map(note)}
-      {old && !old.has_environment && note("Its environment was not kept. Enter the variables that it needs.")}
+      {old && !old.has_environment && note("Its environment was not kept, so the new job gets that of a login.")}
       <div class="columns" onInput={keep}>
         <Card title="Batch script">
           <textarea
