@@ -17,8 +17,8 @@ set_load 1 80 3072
 set_load 2 0 0
 API=/muster/v1
 IDS=() EXPECTED=() AGAIN=()
-# The job of the button has a plain PATH.
-SRUN=$(command -v srun)
+# The job of the button has the PATH of a login.
+echo "PATH=$BIN:\$PATH" >.profile
 
 eat() { echo "dd if=/dev/zero of=/dev/null bs=$1M count=1 status=none"; }
 states() { sacct -nXP -j "$1" -o state | sort -u | one_line; }
@@ -47,11 +47,11 @@ press_button() {
 submit alice -p tight -t1 --mem=20
 longest=$JOB
 add_case '-p wide -c4 --mem-per-cpu=1000' "$(eat 110)" '--cpus-per-task=1 --mem-per-cpu=200M'
-add_case '-p wide -c4 -t60' "$(eat 110)" '--cpus-per-task=1 --mem=200M --time=00:05:00'
-add_case '-p wide -n4 --mem-per-cpu=1000' "$SRUN -n1 --exact $(eat 110)" '--mem-per-cpu=[23]00M'
-add_case '-p wide -c4 --mem=1000' "$SRUN -c4 $(eat 10)" '--mem=[12]00M'
-add_case '-p wide -c4 --mem=1000' "$SRUN --mem=900 $(eat 10)" '--cpus-per-task=1'
-add_case '-p wide --mem=1000' "$SRUN --mem=50 $(eat 80)" ''
+add_case '-p wide -c4 -t60' "$(eat 110)" '--cpus-per-task=1 --mem-per-cpu=200M --time=00:05:00'
+add_case '-p wide -n4 --mem-per-cpu=1000' "srun -n1 --exact $(eat 110)" '--mem-per-cpu=[23]00M'
+add_case '-p wide -c4 --mem=1000' "srun -c4 $(eat 10)" '--mem=[12]00M'
+add_case '-p wide -c4 --mem=1000' "srun --mem=900 $(eat 10)" '--cpus-per-task=1'
+add_case '-p wide --mem=1000' "srun --mem=50 $(eat 80)" ''
 add_case '-p wide --mem=1000 -a 10,110' "$(eat "\${SLURM_ARRAY_TASK_ID}")" '--mem=200M'
 add_case '-p wide --mem=70 -a 10,110' "$(eat "\${SLURM_ARRAY_TASK_ID}")" '--mem=140M'
 add_case '-p tight --mem-per-cpu=70' "$(eat 110)" '--mem-per-cpu=140M'

@@ -19,13 +19,12 @@ pub(super) enum MemoryUnit {
 }
 
 impl MemoryUnit {
-    /// The user's choice. Without one, tasks and steps keep the site's unit, because they divide the memory by it.
+    /// The one that the job had, also by the site's default. Its script may read the variable of that unit.
     pub(super) fn of(job: &Job) -> Self {
         let request = &job.spec.request;
-        let is_divided = job.info.num_tasks > 1 || srun_steps(job).next().is_some();
         if request.mem_per_gres_mib != 0 {
             Self::Gpu
-        } else if request.mem_per_cpu_mib > Some(0) && (job.info.names_memory || is_divided) {
+        } else if request.mem_per_cpu_mib > Some(0) {
             Self::Cpu
         } else {
             Self::Node
