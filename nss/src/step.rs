@@ -20,7 +20,9 @@ pub(crate) fn lines(heading: &str) -> Vec<String> {
 /// The supervisor is a subreaper, so it stays an ancestor of every process of its step.
 fn own_file() -> Option<String> {
     let directory = fs::metadata(DIRECTORY).ok()?;
-    if directory.uid() != 0 || directory.mode() & 0o022 != 0 {
+    // A user namespace shows root under another id. Only root can create the folder.
+    let root = fs::metadata("/run").ok().filter(|run| run.mode() & 0o022 == 0).map_or(0, |run| run.uid());
+    if ![0, root].contains(&directory.uid()) || directory.mode() & 0o022 != 0 {
         return None;
     }
     let ancestors = std::iter::successors(Some(std::process::id()), |pid| parent(*pid));
