@@ -2,6 +2,7 @@
 # second job needs MetricsType=metrics/openmetrics in slurm.conf. After `muster init` a cluster has TLS. Then add to both:
 #   scheme: https
 #   tls_config: {ca_file: /var/lib/muster/pki/ca_cert.pem}
+global: {scrape_interval: 15s}
 rule_files: [alerts.yml]
 
 scrape_configs:
