@@ -52,17 +52,20 @@ restart_controller c2
 expect "4 9 sec" "$(version) $(conf KillWait)"
 
 # A removal needs a majority, and that of the last agent a command. No majority undoes a rollback.
+cp "$DIR/c2/slurm.conf" "$DIR/c1"
+restart_controller c1
+EDITOR='sed -i s/^MaxJobCount=.*/MaxJobCount=300/' must muster config edit --why 'the hosts keep their slurm.conf'
 sed -i /=short/d "$DIR/c1/more.conf"
 restart_controller c1
 waits c1 'the change removes partitions, and no majority'
 sed -i /=short/d "$DIR/c2/more.conf"
 restart_controller c2
 expect 'debug / long' "$(partitions)"
-must muster config rollback 4
+must muster config rollback 5
 sed -i /=short/d "$DIR/c3/more.conf"
 restart_controller c3
-waits c3 '* has the text of version 5'
+waits c3 '* has the text of version 6'
 for name in c1 c2; do : >"$DIR/$name/fence.conf"; done
 restart_controller c1
 waits c1 'the change removes all fence agents'
-expect 6 "$(version)"
+expect 7 "$(version)"

@@ -75,7 +75,7 @@ async fn send(
     let files: ConfigFiles = parsed.files.iter().cloned().collect();
     if let Some(old) = config::parse(&in_force.files).config
         && let Some(kind) = removed_kind(&old, new)?
-        && !has_majority(requester, &files, &in_force.files).await
+        && !has_majority(requester, own, &files, &in_force.files).await
     {
         return Err(Obstacle::NoMajority(kind));
     }
@@ -93,11 +93,17 @@ async fn send(
     requester.send(request).await
 }
 
-/// Whether most controllers have on their disks what `new` changes.
-async fn has_majority(requester: &Requester, new: &ConfigFiles, old: &ConfigFiles) -> bool {
+/// Whether most controllers have on their disks what `new` changes. A fingerprint covers the included files too, so it may be
+/// that of the new version, or that of this host's `own` files.
+async fn has_majority(requester: &Requester, own: &ConfigFiles, new: &ConfigFiles, old: &ConfigFiles) -> bool {
     let (old, mut changed) = (fingerprints(old.iter()), fingerprints(new.iter()));
     changed.retain(|name, hash| old.get(name) != Some(hash));
-    let has_all = |host: &&HostConfig| changed.iter().all(|(name, hash)| host.fingerprints.get(name) == Some(hash));
+    let own = fingerprints(own.iter());
+    let has_all = |host: &&HostConfig| {
+        changed
+            .iter()
+            .all(|(name, hash)| host.fingerprints.get(name).is_some_and(|it| it == hash || Some(it) == own.get(name)))
+    };
     let hosts = requester.files_of_controllers().await;
     hosts.iter().flatten().filter(has_all).count() > hosts.len() / 2
 }
