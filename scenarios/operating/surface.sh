@@ -85,6 +85,9 @@ dev --dir missing/dir --clusters 2
 dev --dir missing/dir --gpus 2 --set KillWait=5
 dev restart c1 --dir missing/dir
 inside --controllers 3 --sacct table --tmp /missing true
+inside --job 1 --own-mem 1G true
+node move-in --token-file missing --name n9 --wait --force
+node move-back --wait
 manuals manuals
 init --name c1
 init --prepare

@@ -36,7 +36,7 @@ known! {
         JobNotice
         AdvanceFeed BeginStageIn Buffer BufferRequest FinishBufferCall FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
         AuditRow CodedRefusal Logging QueueTimes RecordAudit SetLogging
-        ActOnIdleGpus FailedTask GpuRecording IdleGpus LaunchError Profile ProfileInterval Recording Recordings StepRecording
+        ActOnIdleGpus FailedTask GpuRecording IdleGpus LaunchError LaunchPause Profile ProfileInterval Recording Recordings StepRecording
         IdleNode JobMemory
         EndHungJob FaultRecord FirstFailure GpuHealth Interruption NodeFault QuickFailure RecordGpuHealth Recovery
         ReservedNode SharePeak HetStep UpdateStep AskedResources AskedSize Defaults Tuning
