@@ -52,10 +52,11 @@ impl Cluster {
         Ending { is_provisional, requeue: ending.requeue || (resumes && job.has_restarts_left()), ..ending }
     }
 
-    /// Whether the script has ended through `scancel --signal` with TERM or KILL. The fault of a node still restarts it.
+    /// Whether the script has ended through `scancel --signal` with TERM or KILL. A hang or the fault of a node still restarts it.
     fn was_stopped(&self, attempt: &Attempt, ending: Ending) -> bool {
         let since_signal_ms = self.now_ms().saturating_sub(attempt.stop_signal_ms);
-        ending.cause == EndCause::Exited && attempt.stop_signal_ms != 0 && since_signal_ms <= STOP_MS_MAX
+        let is_own_end = ending.cause == EndCause::Exited && attempt.interruption.is_none();
+        is_own_end && attempt.stop_signal_ms != 0 && since_signal_ms <= STOP_MS_MAX
     }
 
     fn bad_exit(&self, attempt: &Attempt, wait_status: u32) -> Interruption {
