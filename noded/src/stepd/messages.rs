@@ -88,13 +88,14 @@ impl Traffic {
             }
         }
         self.credit = messages.saturating_sub(written);
-        let has_stored = self.stored != before.stored || !self.open.positions.is_subset(&before.open.positions);
+        let has_moved = !self.open.positions.is_subset(&before.open.positions);
         let is_explained = if messages > SMALL_BYTES_MAX {
             written.abs_diff(messages) <= messages / TOLERANCE_PART
         } else {
             written <= messages + before.credit
         };
-        written != 0 && (has_stored || !is_explained)
+        // A write to a mapped file shows only in `stored`.
+        self.stored != before.stored || (written != 0 && (has_moved || !is_explained))
     }
 }
 
