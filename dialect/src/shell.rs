@@ -6,6 +6,12 @@ pub fn quoted(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 
+const SHELLS: [&str; 5] = ["sh", "bash", "dash", "ksh", "zsh"];
+/// A script for bash may do nothing if it finds that it is sourced. So a new shell runs it, with the profile's functions,
+/// such as `module` and `conda`, and with the same options.
+const RUN_IN_BASH: &str = r#"export -f $(compgen -A function) >/dev/null 2>&1 || :; exec "$BASH" $([[ -o pipefail ]] && echo -o pipefail) -${-//[^aefuvxC]/} "$0" "$@""#;
+const RUN_IN_OTHERS: &str = r#". "$0""#;
+
 /// The first line of a script, as Linux reads it.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Shebang {
@@ -35,17 +41,18 @@ impl Shebang {
     }
 
     /// For a login shell, the words with which it reads its profile, then returns to the private cluster in `folder`, and then
-    /// reads the script. A profile usually sets `PATH` anew, which would select the commands of the outer system.
+    /// runs the script. A profile usually sets `PATH` anew, which would select the commands of the outer system.
     #[must_use]
     pub fn words_inside(&self, folder: &str) -> Option<Vec<String>> {
         let line = self.words().join(" ");
-        let is_shell =
-            |word: &str| ["sh", "bash", "dash", "ksh", "zsh"].contains(&word.rsplit('/').next().unwrap_or(word));
+        let name = |word: &str| word.rsplit('/').next().unwrap_or(word).to_owned();
         let is_login =
             |word: &str| word == "--login" || (word.starts_with('-') && !word.starts_with("--") && word.contains('l'));
-        line.split_whitespace().skip_while(|word| !is_shell(word)).find(|word| is_login(word))?;
-        let folder = quoted(folder);
-        let command = format!("export PATH={folder}/bin:\"$PATH\" SLURM_CONF={folder}/slurm.conf; . \"$0\"");
+        let mut words = line.split_whitespace();
+        let shell = words.by_ref().map(name).find(|name| SHELLS.contains(&name.as_str()))?;
+        words.find(|word| is_login(word))?;
+        let (folder, run) = (quoted(folder), if shell == "bash" { RUN_IN_BASH } else { RUN_IN_OTHERS });
+        let command = format!("export PATH={folder}/bin:\"$PATH\" SLURM_CONF={folder}/slurm.conf; {run}");
         Some([self.words(), vec!["-c".to_owned(), command]].concat())
     }
 }

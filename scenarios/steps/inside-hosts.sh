@@ -8,9 +8,9 @@ export SCENARIO_CONTROLLERS=c1
 start_site outer
 
 mount -t tmpfs -o noexec,mode=1777 private "$PRIVATE"
-echo 'PATH=/usr/bin:/bin; export SLURM_CONF=/none FROM=profile' >profile
+echo 'PATH=/usr/bin:/bin; export SLURM_CONF=/none; from() { echo profile; }' >profile
 mount --bind profile /etc/profile
-printf '%s\n' '#!/bin/bash -l' 'srun -Q echo "$FROM" "$1"' | install /dev/stdin login
+printf '%s\n' '#!/bin/bash -l' '(return 0 2>/dev/null) || srun -Q echo "$(from)" "$1"' | install /dev/stdin login
 INSIDE="$INSIDE --own-mem=300M" submit_inside scripts -w n1 --mem=1000 <<'SCRIPT'
 sinfo -h -o %m
 sbatch -Q -W -o plain --wrap 'echo plain'
