@@ -25,6 +25,12 @@ part_rust() {
 # simulation: its stories, and some seeds of each kind
 part_simulation() { rust_tests --test simulation; }
 
+# seeds: the simulation without its stories
+part_seeds() { rust_tests --test simulation -- --skip stories::; }
+
+# stories: only those
+part_stories() { rust_tests --test simulation -- stories::; }
+
 # demo: deploy/demo, and that its stop leaves nothing behind
 part_demo() {
   local ended
