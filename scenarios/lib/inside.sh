@@ -51,10 +51,13 @@ submit_inside() {
   JOB=$(as alice sbatch --parsable -o "$1.out" "${@:2}" --wrap "$INSIDE bash $1.sh; echo exit \$?") || exit 1
 }
 
+# without_progress [FILE]: on a busy machine, any start may say that it is slow.
+without_progress() { sed '/^muster: the start is slow/d' "$@"; }
+
 # await_end NAME
 await_end() {
   await 60 '*exit [0-9]*' cat "$1.out"
-  OUT=$(xargs -d '\n' <"$1.out")
+  OUT=$(without_progress "$1.out" | xargs -d '\n')
 }
 
 leftovers() {
@@ -96,7 +99,7 @@ SCRIPT
 # The login host has a name that the nodes do not know. Its user watches the inner queue.
 case_login_host() {
   as alice salloc -Q -w n2 -J outer sh -c "exec $INSIDE srun -J inner sh -c 'echo runs; until [ -e watched ]; do sleep 0.2; done'" >login.out 2>&1 &
-  await 60 runs cat login.out
+  await 60 runs without_progress login.out
   JOB=$(squeue -h -n outer -o %i)
   expect 'inner RUNNING' "$(as alice muster inside --job "$JOB" squeue -h -o '%j %T' 2>&1)" "the inner queue"
   run as alice muster inside --job "$JOB" scontrol show job 1

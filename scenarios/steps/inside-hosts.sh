@@ -19,7 +19,8 @@ cat plain profiled
 SCRIPT
 await_end scripts
 expect '632 plain profile one word exit 0' "$OUT"
-expect 'profile command' "$(words as alice muster inside --tmp "$PRIVATE" --sacct /dev/null ./login command)" "a COMMAND with a login shell"
+must as alice muster inside --tmp "$PRIVATE" --sacct /dev/null ./login command
+expect 'profile command' "$OUT" "a COMMAND with a login shell"
 expect_part '--own-mem leaves no memory for jobs' "$(words as alice muster inside --own-mem=9999T true)"
 
 # The daemons beside the program: a node that fails, and a controller that begins late.
@@ -31,10 +32,10 @@ programs() {
   printf '%s\n' '#!/bin/sh' "$3" | install /dev/stdin "$1/muster-$2"
 }
 programs failing noded 'echo "2027-01-01T00:00:00Z  WARN Unable to register: no route"; exec sleep 600'
-programs slow controller "sleep 9; exec $BIN/muster-controller \"\$@\""
+programs slow controller "sleep 12; exec $BIN/muster-controller \"\$@\""
 as alice failing/muster inside --tmp "$PRIVATE" true >failing.out 2>&1 &
 must as alice slow/muster inside --tmp "$PRIVATE" echo ran
-expect 'ran muster: the start is slow, and goes on: it waits for the controller' "$OUT $ERR"
+expect_part 'ran muster: the start is slow, and goes on: it waits for the controller' "$OUT $ERR"
 await 30 '*it waits for localhost to register*localhost: Unable to register: no route*' cat failing.out
 pkill -u alice -f '^failing/muster inside'
 expect_nothing_left

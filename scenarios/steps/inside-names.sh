@@ -48,4 +48,4 @@ scancel-qhigh=plain nodes
 sacct-rpa=a
 sacct-Aaa=a
 sacct-qqa=a
-exit 0" "$(cat names.out)"
+exit 0" "$(without_progress names.out)"

@@ -10,7 +10,7 @@ cpu=$(grep Cpus_allowed_list /proc/self/status | grep -oE '[0-9]+$')
 # shellcheck disable=SC2016 # the task expands them
 CUDA_VISIBLE_DEVICES=GPU-c,GPU-d must as alice taskset -c "$cpu" muster inside --tmp "$PRIVATE" --sacct table \
   srun -Q --gpus=1 sh -c 'echo $# $CUDA_VISIBLE_DEVICES $(grep Cpus_allowed_list /proc/self/status)' sh --help ''
-expect "2 GPU-c Cpus_allowed_list: $cpu" "$OUT$ERR" "a task outside a job"
+expect "2 GPU-c Cpus_allowed_list: $cpu" "$OUT$(without_progress <<<"$ERR")" "a task outside a job"
 expect_part COMPLETED "$(cat table)" "the table of --sacct"
 expect '' "$(leftovers)" "what is left"
 
