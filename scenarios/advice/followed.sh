@@ -1,7 +1,6 @@
 #!/bin/bash
 # Real programs run under the kernel's limits. Their advice is followed on the command line and by the request of the
 # page's button, and then they complete. docs/using/ended.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 . "$(dirname "$0")/../lib/gpus.sh"

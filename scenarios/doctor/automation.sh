@@ -1,11 +1,10 @@
 #!/bin/bash
 # The advice about automatic actions works. The warning about a decision goes when that is no longer recent.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/share.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/share.sh"
 give_clocks
 write_site_files() { put_program "$BIN/epilog"; }
 start_site plain Epilog=/run/scenario/bin/epilog SlurmctldParameters=enable_expedited_requeue

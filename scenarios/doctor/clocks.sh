@@ -1,9 +1,8 @@
 #!/bin/bash
 # The advice for a wrong clock ends the finding.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 give_clocks
 start_site plain
 make_leader c1

@@ -1,9 +1,8 @@
 #!/bin/bash
 # The advice for a controller that is stopped, hangs, is cut off, or lacks disk space or memory ends the finding.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 # The disk of c3 is mounted where the prepared rows would be put.
 unset SCENARIO_ROWS
 write_site_files() { mount --mkdir -t tmpfs -o size=200m,mode=700 disk "$DIR/state/plain/c3"; }

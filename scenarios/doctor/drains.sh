@@ -1,11 +1,10 @@
 #!/bin/bash
 # The advice for a drained node puts it back into service. It promises that the node returns by itself only if it does.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/share.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/share.sh"
 write_site_files() {
   put_program "$BIN/epilog"
   mount --mkdir -t tmpfs -o size=200m,mode=755 spool "$DIR/spool/n2"

@@ -1,11 +1,10 @@
 #!/bin/bash
 # The advice for a node that lacks devices, memory or its features puts it back into service.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/share.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/share.sh"
 start_site plain
 
 mv "$DIR/dev/gpu1" "$DIR/dev/away"

@@ -1,10 +1,9 @@
 #!/bin/bash
 # The advice for a host that has not joined, is silent, or has lost its spool ends the finding.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/hosts.sh"
+. "$(dirname "$0")/../lib/hosts.sh"
 unset SCENARIO_KILL_LEADER
 # A node without its spool is refused for four heartbeats, and tries again up to 15 s later. It must not be lost meanwhile.
 install_hosts ReturnToService=1 SlurmdTimeout=90

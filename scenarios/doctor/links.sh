@@ -1,9 +1,8 @@
 #!/bin/bash
 # The doctor, muster status and the metrics name a broken link, and nothing advises starting a daemon that runs.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 need curl
 start_site plain SlurmdTimeout=9
 make_leader c1

@@ -2,10 +2,9 @@
 # A node whose port the leader cannot reach returns by itself when that is open, as the doctor says.
 # If it has got another problem meanwhile, it stays drained for that.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 write_site_files() { mount --mkdir -t tmpfs -o size=200m,mode=755 spool "$DIR/spool/n2"; }
 start_site plain
 

@@ -2,10 +2,9 @@
 # The doctor and srun name the address of a node that they cannot reach. They say nothing of the other nodes.
 # It takes a minute.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain
 # The rule is for one user, who stands for a login host. So the leader still reaches the node.
 DOCTOR="as alice $DOCTOR"

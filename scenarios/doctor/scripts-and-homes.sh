@@ -1,6 +1,5 @@
 #!/bin/bash
 # The doctor and adopt name a script that calls Slurm's own command, and --deep tries the home of the user.
-# shellcheck source-path=SCRIPTDIR/..
 export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 write_site_files() {

@@ -1,10 +1,9 @@
 #!/bin/bash
 # The advice about the setup of a small cluster ends each warning.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain
 
 advised 'warning fencing cluster: jobs of a dead node wait' \

@@ -2,10 +2,9 @@
 # A node that perhaps fails jobs returns by itself after its pause, as the doctor says.
 # It takes a minute.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain SlurmctldParameters=muster_suspect_nodes
 study() { submit "$1" -J study -w "$2" --wrap false; }
 

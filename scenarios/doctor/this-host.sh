@@ -1,12 +1,11 @@
 #!/bin/bash
 # The advice about the host and the user of the command, and about test jobs, ends the finding.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/share.sh"
-. "$SCENARIOS/lib/name-servers.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/share.sh"
+. "$(dirname "$0")/../lib/name-servers.sh"
 write_site_files() {
   start_name_servers
   mount_share

@@ -1,10 +1,9 @@
 #!/bin/bash
 # The doctor warns of a user whom the leader cannot look up. Only a name service that fails makes a controller unhealthy.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 need cc
 write_site_files() { cc -shared -fPIC -o "$BIN/directory.so" "$SCENARIOS/doctor/directory.c" -ldl || exit 1; }
 start_controller() { LD_PRELOAD=$BIN/directory.so start "$1" "$BIN/muster-controller" -D -f "$SLURM_CONF" --name "$1"; }

@@ -1,9 +1,8 @@
 #!/bin/bash
 # The advice for a node with another version ends the finding.
 # docs/operating/monitor.md: Check the cluster
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain
 
 # A copy of the program gets an older version. The compiler may have stored the last character of that text apart.

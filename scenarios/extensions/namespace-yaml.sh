@@ -1,7 +1,6 @@
 #!/bin/bash
 # namespace/linux gives each job its own /tmp. With contain_spank, three callbacks of the supervisor see it too.
 # namespace.yaml(5); slurm.conf(5) SlurmdParameters
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 need cc
 

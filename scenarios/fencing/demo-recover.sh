@@ -1,7 +1,6 @@
 #!/bin/bash
 # deploy/demo --recover: a job with --auto-resume outlives a crashed node, a lost GPU and a hang, on its own healthy nodes.
 # docs/using/training.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/fencing.sh"
 

@@ -2,7 +2,7 @@
 # A node dies, and the job's script fails before the cluster knows of that. The job is requeued all the same, and its
 # user learns the node. With --no-kill, srun ends a step that has lost a node, and the script goes on.
 # sbatch(1): --requeue, --no-kill
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/fencing.sh"
 start_machines 5 "$RETRY" "NodeName=n[1-5] $IPMI Timeout=15" || exit 1

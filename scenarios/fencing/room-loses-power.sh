@@ -3,7 +3,7 @@
 # which continue when the controllers return. A run that was given up meanwhile never executes again.
 # docs/operating/failed-nodes.md
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/fencing.sh"
 LEASE=15

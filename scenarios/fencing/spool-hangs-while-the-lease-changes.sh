@@ -2,7 +2,6 @@
 # A node whose spool hangs gets other witnesses, and then the site changes LeaseSec. The node can store neither change,
 # and keeps its job all the same.
 # docs/operating/automation.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/fencing.sh"
 need bindfs

@@ -3,10 +3,9 @@
 # until the spool answers. If its daemon and the supervisor stand still as well, the job ends with the lease, before it
 # runs elsewhere.
 # docs/operating/nodes.md, docs/operating/failed-nodes.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/fencing.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 need bindfs
 [ -c /dev/fuse ] || { echo "it needs FUSE" && exit 77; }
 mkdir "$DIR/disk" "$DIR/spool/n1"

@@ -3,10 +3,9 @@
 # these two end as failures of the node, and the third continues.
 # docs/operating/failed-nodes.md: Frozen jobs
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/fencing.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/fencing.sh"
 confine_machines
 write_site_files() { echo 'ProofOfDeath=witness LeaseSec=20' >"$DIR/etc/fence.conf"; }
 start_site plain ProctrackType=$PROCTRACK

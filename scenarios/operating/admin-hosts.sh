@@ -2,7 +2,6 @@
 # In a new cluster, root of a node cannot change the cluster itself, unless muster_admin_hosts names the node.
 # docs/operating/security.md: Admin hosts
 export SCENARIO_CONTROLLERS=c1
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER
 # shellcheck source=../lib/hosts.sh

@@ -2,7 +2,6 @@
 # A wrong word or file is refused by every check, and no stored setting keeps a daemon from starting.
 # docs/operating/configure.md: What is refused
 export SCENARIO_CONTROLLERS=c1
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 # shellcheck source=../lib/outages.sh
 . "$SCENARIOS/lib/outages.sh"

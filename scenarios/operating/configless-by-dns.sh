@@ -1,10 +1,9 @@
 #!/bin/bash
 # Nodes and commands without any configuration find the controllers in the SRV records of DNS.
 # Slurm's guide to the configless mode; docs/operating/dynamic-nodes.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/hosts.sh"
-. "$SCENARIOS/lib/name-servers.sh"
+. "$(dirname "$0")/../lib/hosts.sh"
+. "$(dirname "$0")/../lib/name-servers.sh"
 install_hosts TLSType=tls/none SlurmctldParameters=enable_configless
 start_name_servers
 echo 'search example.org' >>/etc/resolv.conf

@@ -1,7 +1,6 @@
 #!/bin/bash
 # No command passes the control characters of a user's text to the terminal. JSON, scripts and the output of tasks keep them.
 # docs/reference/protection.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 need jq script
 start_site plain AccountingStorageType=accounting_storage/slurmdbd TrackWCKey=yes ScronParameters=enable \

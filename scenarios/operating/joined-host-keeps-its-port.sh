@@ -1,7 +1,6 @@
 #!/bin/bash
 # A host that has joined has no files of its own. If it cannot listen on a stored port, it uses that of its last start.
 # docs/operating/configure.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER
 need python3

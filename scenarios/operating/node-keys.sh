@@ -1,7 +1,6 @@
 #!/bin/bash
 # ResumeAfter ends a drain by itself, scontrol changes which nodes stay awake, and a SLUID names a job.
 # scontrol(1): ResumeAfter, SuspendExcNodes
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

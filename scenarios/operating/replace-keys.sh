@@ -3,12 +3,12 @@
 # each stage and a node is off. Hosts and tokens that know only the old CA keep working, and its certificates do not.
 # docs/operating/security.md, "Replace a lost key"
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2119
+# shellcheck disable=SC2119
 . "$(dirname "$0")/../lib/scenario.sh"
 # It kills the leader itself, where three controllers vote.
 unset SCENARIO_KILL_LEADER
-. "$SCENARIOS/lib/hosts.sh"
-. "$SCENARIOS/lib/surface.sh"
+. "$(dirname "$0")/../lib/hosts.sh"
+. "$(dirname "$0")/../lib/surface.sh"
 need curl
 install_hosts
 found_cluster

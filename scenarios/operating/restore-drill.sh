@@ -3,9 +3,8 @@
 # The cluster notices none of them. When it is really lost, the nodes follow the restored controller to its new address.
 # docs/operating/backup.md: Try a snapshot, Nodes that follow another generation
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site policy
 
 LISTINGS='squeue -t all -o "%i %u %T %r %N"; sacct -aPX -o jobid,state,end; sinfo -N; sacctmgr -P show assoc'

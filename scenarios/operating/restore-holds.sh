@@ -1,10 +1,9 @@
 #!/bin/bash
 # After a restore or a forced recovery, waiting jobs are held until a person releases them, unless --no-hold is given.
 # docs/operating/backup.md: Jobs after a restore
-# shellcheck source-path=SCRIPTDIR/..
 export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 unset SCENARIO_KILL_LEADER
 start_site plain
 

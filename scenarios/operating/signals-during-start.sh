@@ -1,9 +1,8 @@
 #!/bin/bash
 # logrotate sends SIGHUP or SIGUSR2 at any time. A daemon that is still starting survives both.
 # docs/operating/configure.md: SIGHUP
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/share.sh"
+. "$(dirname "$0")/../lib/share.sh"
 start_site plain
 mount_share
 cp -r "$DIR/etc/." "$SHARE_SERVER"

@@ -2,11 +2,10 @@
 # Scripts keep working: surface.txt lists Muster's own commands, options, exit codes, JSON keys and types, metrics, routes,
 # configuration words and variables. No line may disappear. MUSTER_RENEW=1 adds the new ones, and removes none.
 # docs/reference/ has each metric, configuration word and variable.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/reference.sh"
 need curl jq
-. "$SCENARIOS/lib/surface.sh"
+. "$(dirname "$0")/../lib/surface.sh"
 # One controller that is never killed: exit codes must not depend on elections.
 unset SCENARIO_KILL_LEADER VISUAL
 # shellcheck disable=SC2034 # start_site reads it

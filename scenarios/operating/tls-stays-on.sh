@@ -2,12 +2,11 @@
 # A controller, a node and sackd that have run with TLS do not start without their certificates. TLSType=tls/none turns
 # TLS off.
 # docs/operating/install.md
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 # The first steps come before the cluster, so there is no leader to kill.
 unset SCENARIO_KILL_LEADER
-. "$SCENARIOS/lib/hosts.sh"
+. "$(dirname "$0")/../lib/hosts.sh"
 install_hosts SlurmctldParameters=enable_configless
 found_cluster
 must on n1 muster join "$FOR_NODES"

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A file that an older release has ignored is named and tried, and the upgrade is not finished while its trial fails.
 # docs/operating/upgrade.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../formats/recorded.bash"
 unpack 2
 start_controllers

@@ -1,7 +1,6 @@
 #!/bin/bash
 # Each command that `muster why` prints lets the job start. An explanation names nothing that PrivateData hides.
 # docs/using/waiting.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain AccountingStorageType=accounting_storage/slurmdbd AccountingStorageEnforce=limits,qos \
   PrivateData=reservations,usage 'PartitionName=short Nodes=n1 MaxTime=10' 'PartitionName=secret Nodes=n1 Hidden=YES'

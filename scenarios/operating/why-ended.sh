@@ -1,7 +1,6 @@
 #!/bin/bash
 # `muster why` and seff explain a job after it has left the queue: every end has a sentence, and an id means all its records.
 # docs/using/ended.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain MinJobAge=2 JobAcctGatherFrequency=1 JobAcctGatherParams=OverMemoryKill
 why() { as alice muster why "$1" | one_line; }

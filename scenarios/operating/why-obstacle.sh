@@ -1,7 +1,6 @@
 #!/bin/bash
 # `muster why` names a drained node, a license, a dependency and a hold that a job waits for, and who has cancelled a job.
 # docs/using/waiting.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain Licenses=matlab:1
 

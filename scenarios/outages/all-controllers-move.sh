@@ -1,9 +1,8 @@
 #!/bin/bash
 # All controllers get other addresses and ports at once. They elect a leader, and nodes and waiting commands find it without its call.
 # docs/operating/controllers.md: Change an address
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 need nft
 start_site plain
 kill_daemons n2

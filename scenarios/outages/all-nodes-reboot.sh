@@ -1,9 +1,8 @@
 #!/bin/bash
 # All nodes lose power and boot at once. Jobs that may be requeued run again, and the others end as NODE_FAIL.
 # sbatch(1): --requeue, --no-requeue
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain
 submit alice -N4 --no-requeue && once=$JOB
 submit bob -N4 --requeue && again=$JOB

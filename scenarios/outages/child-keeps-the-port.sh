@@ -1,10 +1,9 @@
 #!/bin/bash
 # A daemon that is killed while it starts a program leaves its port and its lock to that child for a moment.
 # The next daemon waits for them.
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 need python3
 start_site plain
 

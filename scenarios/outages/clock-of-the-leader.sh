@@ -2,9 +2,8 @@
 # After an outage, the leader's clock is ahead of the others. Submits are accepted, the clock is named, and another
 # controller leads.
 # docs/operating/controllers.md: Clocks
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 give_clocks
 start_site plain
 

@@ -1,9 +1,8 @@
 #!/bin/bash
 # Cluster time is a day ahead of all clocks. Users and administrators can still make changes, and root corrects it.
 # docs/operating/controllers.md: Clocks
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 give_clocks
 start_site plain
 

@@ -1,9 +1,8 @@
 #!/bin/bash
 # The clocks of all controllers are a day ahead for some seconds. No job reaches its time limit.
 # docs/operating/controllers.md: Clocks
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 give_clocks
 start_site plain
 

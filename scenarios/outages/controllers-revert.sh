@@ -2,9 +2,8 @@
 # The disks of all controllers go back to an earlier image. No job ends or runs again, no id is given twice, and the
 # controllers say so until a forced recovery adopts the jobs. An ordinary restart of all controllers raises no alarm.
 # docs/operating/backup.md: Controllers that are behind their nodes
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 write_site_files() {
   printf '#!/bin/sh\necho on >>%s/primary\n' "$RECORDS" >"$BIN/on"
   chmod 755 "$BIN/on"

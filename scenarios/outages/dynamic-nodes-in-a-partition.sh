@@ -1,9 +1,8 @@
 #!/bin/bash
 # While the controllers cannot reach each other, one dynamic node restarts and another is new. Both serve afterwards.
 # Slurm's guide to dynamic nodes
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 need nft
 start_site plain MaxNodeCount=6 "NodeSet=spot Feature=spot" "PartitionName=spot Nodes=spot"
 start_node() { start "$1" "$BIN/muster-noded" -D -Z -N "$1" --conf "Port=701${1#d} CPUs=2 RealMemory=500 Features=spot"; }

@@ -1,9 +1,8 @@
 #!/bin/bash
 # The feed's receiver is away while jobs end, leave the memory, and all controllers restart. It then gets each record.
 # slurm.conf(5): JobCompLoc, MinJobAge
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain JobCompType=jobcomp/filetxt JobCompLoc=/run/scenario/feed/jobs MinJobAge=2
 # No controller can make a folder of this name.
 rm -rf "$DIR/feed" && touch "$DIR/feed"

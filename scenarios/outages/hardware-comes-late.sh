@@ -1,7 +1,6 @@
 #!/bin/bash
 # A part of the memory comes online after the daemon has started. The node returns to service without a restart.
-# shellcheck source-path=SCRIPTDIR/..
-SCENARIO_CONTROLLERS=c1
+export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 write_site_files() {
   sed -i /config_overrides/d "$SLURM_CONF"

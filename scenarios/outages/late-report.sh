@@ -2,9 +2,8 @@
 # A job starts as all controllers fail, and its node reports 17 seconds after their return. All its time counts.
 # docs/reference/guarantees.md: P5
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site policy
 node=$(cat "$DIR/run/n2.pid") began=$SECONDS
 

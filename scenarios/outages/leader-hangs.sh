@@ -1,10 +1,9 @@
 #!/bin/bash
 # A log that hangs does not stop the leader. A leader whose worker threads hang is replaced, and `muster status` says so.
 # docs/operating/controllers.md: Health checks
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/share.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/share.sh"
 need strace
 write_site_files() { mount_share; }
 start_controller() {

@@ -3,10 +3,9 @@
 # and the REST API are served. The nodes return to the direct path when it works.
 # docs/reference/guarantees.md: P13
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/rest.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/rest.sh"
 need nft
 start_rest_site SlurmdTimeout=12 SlurmctldParameters=muster_rest_port=6830,muster_election_ms=3000
 make_leader c1

@@ -1,10 +1,9 @@
 #!/bin/bash
 # All hosts stand still for longer than SlurmdTimeout, and the leader continues first. No node is lost.
 # docs/operating/failed-nodes.md
-# shellcheck source-path=SCRIPTDIR/..
 export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain SlurmdTimeout=6
 
 submit alice -N4 --wrap "until [ -e $WORK/go ]; do sleep 0.2; done"

@@ -2,10 +2,9 @@
 # Commands work through a slow name server. Without any, the daemons use the addresses that they know, also after a failover.
 # docs/operating/controllers.md: Name servers
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/name-servers.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/name-servers.sh"
 write_site_files() { use_name_servers; }
 start_site plain
 make_leader c2

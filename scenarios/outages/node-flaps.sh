@@ -2,9 +2,8 @@
 # A node is away again and again. Short absences cost no job. After long ones it returns, and no job runs twice at once.
 # It takes a minute.
 # slurm.conf(5): SlurmdTimeout, ReturnToService
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain SlurmdTimeout=10
 submit alice -w n1 --wrap "flock -n $RECORDS/lock sleep 1000 || touch $RECORDS/twice"
 await_state "$JOB" RUNNING

@@ -1,9 +1,8 @@
 #!/bin/bash
 # After a forced recovery, the two lost controllers start with their old stores. They end, and remember why.
 # docs/reference/guarantees.md: P1
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain
 
 kill_daemons "${CONTROLLERS[@]}"

@@ -1,9 +1,8 @@
 #!/bin/bash
 # A controller returns with another address, and the leader has died meanwhile. The two that run elect a leader.
 # docs/operating/controllers.md: Change an address
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain
 make_leader c1
 

@@ -1,9 +1,8 @@
 #!/bin/bash
 # The kernel's OOM killer ends each daemon in turn. Only a step whose supervisor it kills is lost, and no process of that stays.
 # docs/operating/nodes.md: Cgroups
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 need_controllers memory
 start_site confined
 confine ConstrainRAMSpace=yes

@@ -1,9 +1,8 @@
 #!/bin/bash
 # Snapshots that are saved while old records are purged are whole, and a cluster continues from one of them.
 # docs/operating/accounts.md: Retention; docs/operating/backup.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 give_clocks
 start_site plain MinJobAge=2 AccountingStorageType=accounting_storage/slurmdbd
 count() { sacct -anPX -j "$(seq -s, 1000)" -S now-9days -E now+9days -o jobid | wc -l; }

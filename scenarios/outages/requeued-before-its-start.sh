@@ -1,9 +1,8 @@
 #!/bin/bash
 # A job that was cancelled while it waited, and then requeued, keeps its steps and its history through the restart of a controller.
 # docs/reference/guarantees.md: P8
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain SchedulerParameters=requeue_delay=0
 submit alice -H --wrap "srun true; until [ -e $WORK/end ]; do sleep 0.1; done"
 for _ in 1 2; do

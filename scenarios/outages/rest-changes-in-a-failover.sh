@@ -1,9 +1,8 @@
 #!/bin/bash
 # Clients change jobs by REST at a follower while the leader is killed. Each change is answered with 200, and holds.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/rest.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/rest.sh"
 start_rest_site MinJobAge=300
 token=$(token alice)
 until_true 60 "a leader" find_leader || exit 1

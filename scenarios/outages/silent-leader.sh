@@ -1,9 +1,8 @@
 #!/bin/bash
 # The leader's host falls silent. The new leader calls the nodes, whose old sessions are still open, and a job starts.
 # docs/reference/guarantees.md: P9
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain SlurmdTimeout=300
 make_leader c1
 must srun -N4 true

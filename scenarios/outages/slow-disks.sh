@@ -1,9 +1,8 @@
 #!/bin/bash
 # All disks become slow, and the leader dies. Another one is elected.
 # docs/reference/guarantees.md: P9
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 give_disks
 start_site plain
 make_leader c1

@@ -2,9 +2,8 @@
 # A large script passes a slow link, although the probes of its route wait behind it. If large packets are lost to several controllers,
 # a command still finds the one that it reaches.
 # docs/adr/0089-followers-relay-connections.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 need tc nft
 start_site plain SlurmctldParameters=muster_election_ms=3000
 make_leader c1

@@ -1,7 +1,6 @@
 #!/bin/bash
 # The held jobs of one user do not keep another user from submitting, although the controllers' disks are small.
 # docs/operating/controllers.md: Full disks
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER
 eval "plain_$(declare -f make_directory)"

@@ -2,9 +2,8 @@
 # A job begins a step while all controllers are down, for longer than other commands wait. It continues afterwards.
 # docs/reference/guarantees.md: P5
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 start_site plain
 
 submit alice --wrap "until [ -e $WORK/go ]; do sleep 0.2; done; srun true"

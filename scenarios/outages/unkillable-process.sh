@@ -2,10 +2,9 @@
 # A process that SIGKILL cannot end drains its node. Its neighbour runs on, and its CPU is free once it has ended.
 # UnkillableStepProgram runs once, and only for its step.
 # slurm.conf(5): UnkillableStepTimeout, UnkillableStepProgram
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
-. "$SCENARIOS/lib/share.sh"
+. "$(dirname "$0")/../lib/outages.sh"
+. "$(dirname "$0")/../lib/share.sh"
 write_site_files() {
   printf '%s\n' '#!/bin/sh' "echo \$SLURM_JOB_ID.\$SLURM_STEP_ID \$SLURM_JOB_SLUID >>$RECORDS/unkillable" >"$BIN/unkillable"
   chmod +x "$BIN/unkillable"

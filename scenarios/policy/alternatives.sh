@@ -1,7 +1,6 @@
 #!/bin/bash
 # A job may name several node counts, several QOS, and licenses of which one is enough. It takes what it can have.
 # sbatch(1): --nodes, --qos, --licenses
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos Licenses=matlab:1,ansys:1
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # muster erase-user deletes what the history has about one user, and nothing of others.
 # docs/operating/accounts.md: Erase a user
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site policy MinJobAge=2
 

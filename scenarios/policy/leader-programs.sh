@@ -1,7 +1,6 @@
 #!/bin/bash
 # The leader runs a user's trigger as that user, a job waits for EpilogSlurmctld, and scontrol chooses a PowerAction.
 # docs/operating/site-programs.md, docs/operating/power-saving.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain SlurmctldParameters=allow_user_triggers,max_powered_nodes=3 \
   SuspendProgram=/bin/true ResumeProgram=/bin/true SuspendTimeout=1

@@ -1,7 +1,6 @@
 #!/bin/bash
 # squeue treats a partition that is closed to the user's groups as a hidden one.
 # Slurm 26.05 does the same.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain 'PartitionName=condo Nodes=n1 AllowGroups=bob'
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A free node that is kept for a waiting job is planned, until that job is gone.
 # sinfo(1): NODE STATE CODES
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

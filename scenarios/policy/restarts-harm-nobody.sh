@@ -2,7 +2,6 @@
 # A restart does not preempt with its priority, and nothing is ended for a start that a limit would refuse. A job whose
 # output cannot be opened tries again.
 # docs/using/training.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos SlurmctldParameters=enable_expedited_requeue PreemptMode=REQUEUE,WITHIN
 add_account lab GrpTRESMins=cpu=481

@@ -1,9 +1,8 @@
 #!/bin/bash
 # With retention, ten times the jobs take no more room.
 # docs/operating/accounts.md: Retention
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 give_clocks
 start_site policy MinJobAge=1 Purge{Job,Step,Usage,Event}After=1hour
 

@@ -1,9 +1,8 @@
 #!/bin/bash
 # Old records are archived and purged, an archive can be loaded, and the snapshots of the state stay whole.
 # slurmdbd.conf(5): PurgeJobAfter, ArchiveJobs. docs/operating/accounts.md: Retention
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/outages.sh"
+. "$(dirname "$0")/../lib/outages.sh"
 give_clocks
 start_site policy MinJobAge=2
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # With AccountingStoreFlags, sacct gives the script and the environment of a past job to its owner, until the user is erased.
 # sacct(1): --batch-script, --env-vars
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos AccountingStoreFlags=job_script,job_env MinJobAge=2
 

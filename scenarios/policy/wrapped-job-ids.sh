@@ -1,9 +1,8 @@
 #!/bin/bash
 # After MaxJobId, ids are used again. Of the jobs that match a request, only the newest with each id counts.
 # sacct(1): --duplicates
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
-. "$SCENARIOS/lib/rest.sh"
+. "$(dirname "$0")/../lib/rest.sh"
 start_rest_site AccountingStorageType=accounting_storage/slurmdbd AccountingStoreFlags=job_comment MaxJobCount=4 \
   MaxArraySize=4 MaxJobId=6 MinJobAge=2
 listed() { words sacct -anPX -o jobid,jobname "$@"; }

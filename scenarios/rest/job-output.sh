@@ -1,7 +1,6 @@
 #!/bin/bash
 # A node reads the output of a job with the rights of the user who asks, in bounded parts. A file system that hangs blocks
 # nothing else. The view of a job has all its records. docs/using/ended.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 . "$(dirname "$0")/../lib/share.sh"

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A job that has left the queue is submitted again with its options and arguments, and its output is the file that it has
 # opened. docs/using/ended.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 start_rest_site MinJobAge=2 AccountingStoreFlags=job_script

@@ -2,7 +2,6 @@
 # InactiveLimit ends the allocation of a killed salloc, and no healthy one, also after a failover.
 # It takes two minutes.
 # docs/operating/automation.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain InactiveLimit=5
 named() { squeue -h -t all -n "$1" -o '%T %r'; }

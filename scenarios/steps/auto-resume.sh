@@ -2,7 +2,7 @@
 # --auto-resume starts the script again after a bad exit or a hang, a bounded number of times. Output and a touch of the
 # progress file count as progress. State=FAIL moves the job after its --signal. Mail and the metric name the cause.
 # docs/using/training.md
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 . "$(dirname "$0")/../lib/scenario.sh"
 write_site_files() { printf '#!/bin/sh\necho "$*" >>%s/mail\n' "$RECORDS" | install /dev/stdin "$DIR/etc/mail"; }
 start_site plain MailProg=/run/scenario/etc/mail MaxBatchRequeue=3

@@ -1,7 +1,7 @@
 #!/bin/bash
 # With muster_suspect_nodes, a node on which the jobs of two users fail at once is drained, if they do well elsewhere.
 # docs/operating/failed-nodes.md
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain SlurmctldParameters=muster_suspect_nodes
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # Directories, files, arguments and variables reach a job unchanged, also if they are not UTF-8.
 # execve(2)
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -1,7 +1,6 @@
 #!/bin/bash
 # The examples of the guides about jobs that have ended run as they are written.
 # docs/using/ended.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/dev.sh"
 . "$(dirname "$0")/../lib/guides.sh"

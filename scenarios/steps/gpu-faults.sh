@@ -2,7 +2,6 @@
 # With muster_gpu_faults, a fatal Xid or a lost GPU sets the node to FAIL, and an error of an application does not. A
 # library that hangs or crashes harms no job. A lost GPU is not given out again. gpu-library.c stands in for NVML.
 # docs/operating/gpus.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/gpus.sh"
 start_site plain "${GPU_SITE[@]}" SlurmctldParameters=muster_gpu_faults

@@ -1,7 +1,6 @@
 #!/bin/bash
 # Users who may cancel a running job see its idle GPUs and its use, without a rule for idle GPUs. A GPU that is not
 # measured is unknown. docs/using/ended.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/gpus.sh"
 start_site plain "${GPU_SITE[@]}" AccountingStorageType=accounting_storage/slurmdbd

@@ -1,7 +1,6 @@
 #!/bin/bash
 # Nodes measure the load and memory of GPUs, for sstat, sacct, seff and `muster waste`. A job whose GPUs are idle is warned
 # and then ended. Use that is not known is never 0, and nothing acts on it. docs/using/ended.md
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/gpus.sh"
 write_site_files() { printf '#!/bin/sh\necho "$*" >>%s/mail\n' "$RECORDS" | install /dev/stdin "$DIR/etc/mail"; }

@@ -2,7 +2,7 @@
 # Messages among a job's own processes do not hide a hang. A quiet checkpoint beside them does keep the job, wherever it goes.
 # docs/using/training.md: Progress
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 . "$(dirname "$0")/../lib/scenario.sh"
 need /usr/bin/python3
 write_site_files() { echo 'MaxFences=20' >"$DIR/etc/fence.conf"; }

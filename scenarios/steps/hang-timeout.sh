@@ -3,7 +3,7 @@
 # together are left alone, and so are all jobs while the rule is paused or only reports.
 # docs/using/training.md, docs/operating/automation.md
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/guides.sh"
 need python3

@@ -1,7 +1,7 @@
 #!/bin/bash
 # muster inside works with a noexec /tmp and a profile that sets PATH, keeps back memory, and says why a start takes long.
 # Muster's own: docs/using/inside.md
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/inside.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # Inside, a job keeps each name of the site that it asks for, and each filter selects only the jobs with its name.
 # Muster's own: docs/using/inside.md
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/inside.sh"

@@ -1,7 +1,6 @@
 #!/bin/bash
 # A step on a part of its job has the tasks of that part. From outside it has one task on each node that its options leave.
 # Answers of Slurm 26.05, from deploy/sweep.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps
 

@@ -2,7 +2,7 @@
 # The programs of a pattern run in reverse alphabetical order. With PrologFlags=Serial, those of two jobs do not overlap.
 # The epilog also runs after a prolog that has failed.
 # slurm.conf(5): Prolog, Epilog, PrologFlags
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 . "$(dirname "$0")/../lib/scenario.sh"
 write_site_files() {
   local name

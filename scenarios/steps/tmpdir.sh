@@ -1,7 +1,7 @@
 #!/bin/bash
 # The folder that TMPDIR names is made on each node, also if a task prolog names it. /tmp takes its place if that fails.
 # Slurm 26.05 prints the same lines.
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016,SC2001
+# shellcheck disable=SC2016,SC2001
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -2,7 +2,7 @@
 # A hung torchrun is ended in each of its three forms, and one that only writes checkpoints is not.
 # TORCHRUN names the program of a PyTorch from 2.4 on, such as that of conda-forge's pytorch-cpu.
 # docs/using/training.md: Progress
-# shellcheck source-path=SCRIPTDIR/.. disable=SC2016
+# shellcheck disable=SC2016
 . "$(dirname "$0")/../lib/scenario.sh"
 need "${TORCHRUN:-/opt/pytorch/bin/torchrun}"
 export TORCHRUN=${TORCHRUN:-/opt/pytorch/bin/torchrun} GLOO_SOCKET_IFNAME=lo OMP_NUM_THREADS=1

@@ -2,7 +2,6 @@
 # A library that fails, leaks or hangs ends no job, and the doctor names it. The watch begins again when the library works.
 # A node that is out of service releases its GPUs. gpu-library.c stands in for NVML. docs/adr/0084
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/gpus.sh"
 write_site_files() {

@@ -1,6 +1,5 @@
 #!/bin/bash
 # AutoDetect finds other GPUs after a restart of the daemon. A running job keeps its GPU. docs/adr/0084
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/gpus.sh"
 start_site plain "${GPU_SITE[@]}"

@@ -1,7 +1,6 @@
 #!/bin/bash
 # The CSV files of the page have none of the control characters in a user's texts.
 # It takes a minute.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/web.sh"
 # Usage is reported when an hour is over.

@@ -1,6 +1,5 @@
 #!/bin/bash
 # A dialog lists the nodes or jobs that it changes, and changes no others. The dashboard remembers ended jobs.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/web.sh"
 start_web_site MinJobAge=2 RebootProgram=/bin/true

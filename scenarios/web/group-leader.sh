@@ -1,6 +1,5 @@
 #!/bin/bash
 # A coordinator sees in the page who has used the budget and what is left of it, and manages the jobs of the group.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/web.sh"
 # Usage is reported when an hour is over.

@@ -1,6 +1,5 @@
 #!/bin/bash
 # The page shows the GPUs that are idle now, and the use of running jobs and of arrays.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/web.sh"
 . "$(dirname "$0")/../lib/gpus.sh"

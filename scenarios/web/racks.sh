@@ -1,6 +1,5 @@
 #!/bin/bash
 # An operator drains a rack, releases the jobs of a lost node, and reads the findings of the doctor in the page.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/web.sh"
 start_web_site SlurmdTimeout=10

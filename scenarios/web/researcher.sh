@@ -1,6 +1,5 @@
 #!/bin/bash
 # A researcher finishes each task in the page, also after a job has left the queue.
-# shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/web.sh"
 . "$(dirname "$0")/../lib/gpus.sh"
