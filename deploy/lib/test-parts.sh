@@ -94,8 +94,8 @@ part_hosts() { scenarios/site/run; }
 # bridge: the tests and the linter of the bridge
 part_bridge() { deploy/check-bridge lint; }
 
-# The tests alone would not build the shared libraries.
-build_all() { rust_tests --no-run && cargo build --locked --profile checked -p muster-drmaa -p muster-pmi -p muster-nss; }
+# The tests alone would not build the shared libraries. The examples are benchmarks, which clippy compiles.
+build_all() { rust_tests --no-run --tests && cargo build --locked --profile checked -p muster-drmaa -p muster-pmi -p muster-nss; }
 
 rust_tests() { cargo test --locked --profile checked --workspace --no-fail-fast "$@"; }
 
