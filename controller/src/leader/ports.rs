@@ -66,8 +66,8 @@ pub(super) async fn run(term: Term) {
         if term.member.local.read(|cluster| cluster.has(Feature::AutomaticActions)) {
             probes.retain(|node, _| term.member.sessions.link(*node).is_some());
             probe_round(&term, &mut probes).await;
-            let closed = probes.iter().filter(|(_, it)| it.is_closed()).map(|(node, _)| *node);
-            term.member.heartbeats.set_uncallable(closed.collect());
+            let closed = probes.iter().filter(|(node, it)| closed_while_heard(&term, **node, it) >= closed_min(&term));
+            term.member.heartbeats.set_uncallable(closed.map(|(node, _)| *node).collect());
             drain_closed(&term, &probes).await;
         }
     }
@@ -134,21 +134,31 @@ async fn ask_peers(node: u32, address: &str, peers: &BTreeMap<u32, NodeLink>) ->
     }
 }
 
+/// A port counts as closed after so long. A restart of the daemon is shorter.
+fn closed_min(term: &Term) -> Duration {
+    term.controller.settings.timers.port_round * 3 / 2
+}
+
+/// For how long the port has failed while its node was heard. A node that has lost power keeps its session for a while.
+fn closed_while_heard(term: &Term, node: u32, probe: &Probe) -> Duration {
+    match (&probe.port, term.member.heartbeats.of(node)) {
+        (Port::Closed { since, .. }, Some(heard)) => heard.at.min(probe.at).saturating_duration_since(*since),
+        _ => Duration::ZERO,
+    }
+}
+
 async fn drain_closed(term: &Term, probes: &Probes) {
     let alike = term.member.local.read(|cluster| {
         let closed = probes.iter().filter(|(_, it)| it.is_closed()).filter_map(|(index, _)| cluster.nodes.get(*index));
         closed.filter(|node| !node.row.drain || is_drained_for_port(node)).count()
     });
-    // A port must have failed for so long while its node was heard. A restart of the daemon is shorter.
-    let closed_min = term.controller.settings.timers.port_round * 3 / 2;
     let now_ms = term.member.now_ms();
     let unpaused = term.member.local.read(|cluster| since_pause(cluster, now_ms));
     for (index, probe) in probes {
-        let Port::Closed { since, detail, for_peers } = &probe.port else { continue };
-        let Some(heard) = term.member.heartbeats.of(*index) else { continue };
+        let Port::Closed { detail, for_peers, .. } = &probe.port else { continue };
         let Some(node) = term.member.local.read(|cluster| cluster.nodes.get(*index).cloned()) else { continue };
-        let lasted = heard.at.min(probe.at).saturating_duration_since(*since).min(unpaused);
-        if lasted < closed_min || node.row.drain {
+        let lasted = closed_while_heard(term, *index, probe).min(unpaused);
+        if lasted < closed_min(term) || node.row.drain {
             continue;
         }
         let suspicion = Suspicion {

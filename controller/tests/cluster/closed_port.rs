@@ -10,10 +10,11 @@ use muster_controller::{Controller, Settings, Timers};
 use muster_model::cluster::{Cluster, FEATURE_LEVEL_MAX};
 use muster_proto::durable::RegisterNode;
 use muster_proto::wire::knocked::Answer;
-use muster_proto::wire::{Hello, Knocked, from_node, to_node};
+use muster_proto::wire::node_finding::Kind;
+use muster_proto::wire::{Hello, Knocked, ListReplicas, from_node, reply, request, to_node};
 use muster_raft_store::MemoryDisk;
 
-use crate::stage::{FakeNode, Host, SLURM, found, registration, settings, soon, start_on};
+use crate::stage::{FakeNode, Host, SLURM, call, client, found, registration, settings, soon, start_on};
 
 /// The network of a leader that can call every node but n1.
 struct NoRouteToN1(Arc<dyn Net>);
@@ -33,14 +34,19 @@ impl Net for NoRouteToN1 {
     }
 }
 
-#[tokio::test]
-async fn a_node_is_drained_only_while_other_nodes_cannot_call_it_either() {
+async fn start_without_route() -> Controller {
     let base = settings("a", &MemoryDisk::new(1), Vec::new());
     let timers = Timers { port_round: Duration::from_millis(20), ..base.timers.clone() };
     let real = Platform::real();
     let platform = Platform { net: Arc::new(NoRouteToN1(real.net.clone())), ..real };
     let controller = start_on(Settings { timers, ..base }, Host { platform, ..Host::default() }).await;
     found(&controller).await;
+    controller
+}
+
+#[tokio::test]
+async fn a_node_is_drained_only_while_other_nodes_cannot_call_it_either() {
+    let controller = start_without_route().await;
     let (n1, mut n2) = (open(&controller, 1).await, open(&controller, 2).await);
     let knocks = Cell::new(0);
     let mut answer_until = async |answer: Answer, is_so: &dyn Fn() -> bool| {
@@ -60,6 +66,42 @@ async fn a_node_is_drained_only_while_other_nodes_cannot_call_it_either() {
     soon(answer_until(Answer::Refused, &is_drained)).await;
     soon(answer_until(Answer::Answered, &|| !is_drained())).await;
     controller.stop().await;
+}
+
+#[tokio::test]
+async fn the_port_of_a_node_that_is_not_heard_is_no_broken_link() {
+    let controller = start_without_route().await;
+    let (n1, mut n2) = (open(&controller, 1).await, open(&controller, 2).await);
+    for _ in 0..10 {
+        soon(answer_knock(&mut n2)).await;
+    }
+    assert!(!reports_a_port(&controller).await);
+
+    let mut beats = 0;
+    soon(async {
+        while !reports_a_port(&controller).await {
+            beats += 1;
+            n1.beat(beats).await;
+            answer_knock(&mut n2).await;
+        }
+    })
+    .await;
+    controller.stop().await;
+}
+
+async fn answer_knock(peer: &mut FakeNode) {
+    loop {
+        if let to_node::Body::Knock(knock) = peer.next().await.unwrap() {
+            let knocked = Knocked { node: knock.node, answer: Answer::Answered.into() };
+            return peer.say(from_node::Body::Knocked(knocked)).await;
+        }
+    }
+}
+
+async fn reports_a_port(controller: &Controller) -> bool {
+    let answer = call(&client(0, controller), request::Body::ListReplicas(ListReplicas {})).await;
+    let reply::Body::Replicas(list) = answer else { panic!("{answer:?}") };
+    list.node_findings.iter().any(|finding| finding.kind() == Kind::PortUnreached)
 }
 
 async fn open(controller: &Controller, number: u32) -> FakeNode {
