@@ -50,5 +50,5 @@ processes() { ps -eo stat=,comm= | awk '$1 !~ /Z/ && $2 !~ /^(bash|ps|awk)$/ { p
 # dev_refuses TEXT OPTION...
 dev_refuses() {
   run as alice "$BIN/muster" dev "${@:2}"
-  expect "1 muster: error: $1" "$RC ${ERR%%$'\n'*}"
+  expect "1 muster: error: $1" "$RC $(without_progress <<<"$ERR" | head -1)"
 }

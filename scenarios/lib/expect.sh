@@ -74,6 +74,9 @@ run() {
 # words COMMAND...: its output and errors in one line.
 words() { "$@" 2>&1 | xargs -d '\n' | tr -s ' ' | sed 's/^ //; s/ $//'; }
 
+# without_progress [FILE]: on a busy machine, any start of muster dev or muster inside may say that it is slow.
+without_progress() { sed '/^muster: the start is slow/d' "$@"; }
+
 # must COMMAND...: a step that has to succeed.
 must() {
   run "$@"

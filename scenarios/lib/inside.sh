@@ -51,9 +51,6 @@ submit_inside() {
   JOB=$(as alice sbatch --parsable -o "$1.out" "${@:2}" --wrap "$INSIDE bash $1.sh; echo exit \$?") || exit 1
 }
 
-# without_progress [FILE]: on a busy machine, any start may say that it is slow.
-without_progress() { sed '/^muster: the start is slow/d' "$@"; }
-
 # await_end NAME
 await_end() {
   await 60 '*exit [0-9]*' cat "$1.out"

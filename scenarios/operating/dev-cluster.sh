@@ -25,7 +25,7 @@ umount /usr/sbin/munged
 # A daemon that cannot start ends the others. The daemons are found in PATH, too.
 mkdir alone broken && cp "$BIN/muster" alone && ln -s /bin/false broken/muster-noded
 PATH=$WORK/broken:$BIN:$PATH run alone/muster dev --nodes 1 --dir failed
-expect "1 muster: error: n1 has ended (exit status: 1): see $WORK/failed/log/n1.log" "$RC ${ERR%%$'\n'*}"
+expect "1 muster: error: n1 has ended (exit status: 1): see $WORK/failed/log/n1.log" "$RC $(without_progress <<<"$ERR" | head -1)"
 expect '' "$(processes)"
 
 # An ordinary user, in a temporary folder. The variables of another cluster do not matter.
