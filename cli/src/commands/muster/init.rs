@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use muster_channel::ClientOptions;
+use muster_dialect::errno;
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_proto::wire::{InitCluster, ListReplicas, Ping, Pong, reply, request};
 
@@ -57,41 +58,55 @@ fn run(site: &Site, arguments: &Arguments<'_>) -> u8 {
 }
 
 fn found_and_invite(site: &Site, reach: &Reach, files: ConfigFiles, name: &str) -> u8 {
-    let invites = founder::invites(site);
     if let Some(pong) = block_on(founded(site, reach)) {
-        let hint = if invites { "\"muster token create\" prints a line with which other hosts join\n" } else { "" };
-        return print(&format!(
-            "cluster {} already exists ({})\n{hint}",
-            site.config.cluster_name,
-            hex::encode(&pong.cluster_id)
-        ));
+        return exists(site, &pong);
     }
     match block_on(found(site, reach, files, name)) {
-        0 if invites => founder::invite(site).map_or_else(|why| told(&why), |()| 0),
-        code => code,
+        Founding::Reported(0) if founder::invites(site) => founder::invite(site).map_or_else(|why| told(&why), |()| 0),
+        Founding::Reported(code) => code,
+        Founding::Exists(pong) => exists(site, &pong),
     }
 }
 
-async fn found(site: &Site, reach: &Reach, files: ConfigFiles, own_name: &str) -> u8 {
+fn exists(site: &Site, pong: &Pong) -> u8 {
+    let (name, id) = (&site.config.cluster_name, hex::encode(&pong.cluster_id));
+    let hint =
+        if founder::invites(site) { "\"muster token create\" prints a line with which other hosts join\n" } else { "" };
+    print(&format!("cluster {name} already exists ({id})\n{hint}"))
+}
+
+enum Founding {
+    /// The result was printed, and has this exit code.
+    Reported(u8),
+    /// Another `muster init` was quicker.
+    Exists(Box<Pong>),
+}
+
+async fn found(site: &Site, reach: &Reach, files: ConfigFiles, own_name: &str) -> Founding {
     let name = &site.config.cluster_name;
     let Some((controller, address)) = first_controller(site, own_name) else {
-        return told(&format!("no SlurmctldHost line names {own_name}"));
+        return Founding::Reported(told(&format!("no SlurmctldHost line names {own_name}")));
     };
     let id = reach.platform.random.id();
     let init = InitCluster { files: Some(files), cluster_id: id.to_vec().into() };
     let only = only(site, reach, &address);
     if let Err(error) = only.call(request::Body::InitCluster(init)).await {
         let refusal = Refusal::of(&error, "whether the cluster was created");
-        return refusal.report(REPORTER, &format!("{controller} ({address}): {}", refusal.text));
+        if refusal.error == errno::ESLURM_ALREADY_DONE
+            && let Some(pong) = founded(site, reach).await
+        {
+            return Founding::Exists(Box::new(pong));
+        }
+        return Founding::Reported(refusal.report(REPORTER, &format!("{controller} ({address}): {}", refusal.text)));
     }
     if !leads(&only).await {
         REPORTER.error(&format!(
             "cluster {name} was created, but has no leader after {} s: see \"muster status\"",
             LEADER_WITHIN.as_secs()
         ));
-        return 1;
+        return Founding::Reported(1);
     }
-    print(&format!("cluster {name} was created ({}); {controller} serves\n", hex::encode(&id)))
+    Founding::Reported(print(&format!("cluster {name} was created ({}); {controller} serves\n", hex::encode(&id))))
 }
 
 /// Any controller that belongs to a cluster already.
