@@ -21,6 +21,7 @@ use super::client_verifier::ClientVerifier;
 use super::error::TlsError;
 use super::files::{FileError, Reloads, Secrecy, Stamp, read_guarded};
 use super::parameters::{Migration, TlsWords};
+use super::provider::between_members;
 use super::server_verifier::ServerVerifier;
 use super::trust_file::trust_in;
 use super::validity::ends_at_s;
@@ -364,7 +365,7 @@ pub(super) fn client_config(
         cluster: cluster.to_owned(),
         wanted: ExpectedPeer::any_replica(),
     };
-    let builder = ClientConfig::builder_with_provider(provider.clone()).with_protocol_versions(&[&TLS13]);
+    let builder = ClientConfig::builder_with_provider(between_members(provider)).with_protocol_versions(&[&TLS13]);
     let builder = builder.map_err(|why| TlsError::Words(why.to_string()))?;
     let builder = builder.dangerous().with_custom_certificate_verifier(Arc::new(check));
     let mut config = match pair {
