@@ -96,7 +96,7 @@ impl Call<'_> {
         }
         let origin = Some(self.caller.origin(&self.caller_name().await));
         let body = Some(command::Body::RecordAudit(description.record(error, message)));
-        let proposal = self.member.proposer.propose(Command { origin, request: None, body }, None, false);
+        let proposal = self.member.proposer.propose(Command { origin, request: None, body }, None);
         let _ = tokio::time::timeout(RECORD_WAIT_MAX, proposal).await;
     }
 

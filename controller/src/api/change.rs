@@ -66,7 +66,7 @@ impl Call<'_> {
     }
 
     pub(super) async fn send(&self, command: Command) -> Result<Answer, Refusal> {
-        let outcome = self.member.proposer.propose(command, self.caller.valid_until, self.caller.has_web_token).await;
+        let outcome = self.member.proposer.propose(command, self.caller.valid_until).await;
         let outcome = outcome.map_err(|why| match Refusal::from(why) {
             Refusal::Redirect(_) => self.redirect(),
             other => other,

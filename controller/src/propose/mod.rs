@@ -11,7 +11,6 @@
 //! flight at once, in the order of the log. Commands that arrive meanwhile share the next batch.
 
 mod clocks;
-mod gathering;
 mod inbox;
 mod own_clock;
 mod proposer;

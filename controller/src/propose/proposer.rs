@@ -15,7 +15,6 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::clocks::Clocks;
-use super::gathering::{Gathering, Patience};
 use super::inbox::Inbox;
 use super::queue::{Answer, COMMAND_BYTES_MAX, WaitingCommand};
 use super::room::{ORDINARY_WAITING_MAX, Place, Room};
@@ -33,7 +32,6 @@ pub(crate) struct Proposer {
     ordinary: mpsc::Sender<WaitingCommand>,
     reserved: mpsc::Sender<WaitingCommand>,
     room: Room,
-    gathering: Gathering,
     waiting: Arc<AtomicUsize>,
     stamper: Arc<Mutex<Stamper>>,
     clocks: Clocks,
@@ -66,7 +64,6 @@ impl Proposer {
             ordinary,
             reserved,
             room: Room::default(),
-            gathering: Gathering::default(),
             waiting: waiting.clone(),
             stamper: stamper.clone(),
             clocks: clocks.clone(),
@@ -83,17 +80,14 @@ impl Proposer {
     }
 
     /// Proposes a client's command, and waits for the outcome. Refuses it at once if too many wait already.
-    /// `is_of_program`: a command of any kind may be held for a few milliseconds, to share its entry with others.
-    pub(crate) async fn propose(&self, command: Command, valid_until: Option<Instant>, is_of_program: bool) -> Answer {
+    pub(crate) async fn propose(&self, command: Command, valid_until: Option<Instant>) -> Answer {
         let bytes = check_size(&command)?;
         let too_many = || ProposeError::Unavailable("too many changes wait already, of yours or of all users".into());
         let place = self.room.ordinary(bytes, holder(&command)).ok_or_else(too_many)?;
         let (answer, pending) = oneshot::channel();
-        let permit = self.ordinary.clone().try_reserve_owned().map_err(|_| too_many())?;
-        let patience = if is_of_program { Patience::Client } else { Patience::of(&command) };
-        let others = self.waiting.fetch_add(1, Ordering::Relaxed);
-        let _presence =
-            self.gathering.send(permit, WaitingCommand { command, answer, place, valid_until }, patience, others);
+        let permit = self.ordinary.try_reserve().map_err(|_| too_many())?;
+        self.waiting.fetch_add(1, Ordering::Relaxed);
+        permit.send(WaitingCommand { command, answer, place, valid_until });
         PendingOutcome(pending).outcome().await
     }
 
@@ -102,11 +96,10 @@ impl Proposer {
     pub(crate) async fn enqueue(&self, command: Command) -> Result<PendingOutcome, ProposeError> {
         let place = self.room.reserved(check_size(&command)?).await;
         let (answer, pending) = oneshot::channel();
-        let permit = self.reserved.clone().reserve_owned().await;
+        let permit = self.reserved.reserve().await;
         let permit = permit.map_err(|_| ProposeError::Unavailable("this controller is stopping".into()))?;
-        let patience = Patience::of(&command);
-        let others = self.waiting.fetch_add(1, Ordering::Relaxed);
-        self.gathering.send(permit, WaitingCommand { command, answer, place, valid_until: None }, patience, others);
+        self.waiting.fetch_add(1, Ordering::Relaxed);
+        permit.send(WaitingCommand { command, answer, place, valid_until: None });
         Ok(PendingOutcome(pending))
     }
 
