@@ -6,17 +6,17 @@
 //! ```
 //!
 //! The usual stack (tonic, hyper and h2 on a runtime) takes longer than everything else that a short command does. Only the simplest
-//! case is implemented here: plain TCP, a request within the initial window, and an answer with a message. Everything else counts as
+//! case is implemented here: a request within the initial window, and an answer with a message. Everything else counts as
 //! silence: the caller repeats the request, with the same id, through the usual stack, which reports the reason. Headers of the answer
 //! are ignored, so there is no HPACK decoder. See RFC 9113 and "gRPC over HTTP/2".
 
-use std::io::{self, ErrorKind, Read, Write};
-use std::net::TcpStream;
+use std::io::{self, ErrorKind};
 use std::time::{Duration, Instant};
 
 use muster_proto::wire::{Reply, Signed};
 use prost::Message;
 
+use super::blocking_stream::BlockingStream;
 use crate::REPLY_BYTES_MAX;
 
 /// Longest time without a byte. A living process sends its settings and answers a ping at once. If a process hangs, or a link loses
@@ -66,7 +66,7 @@ pub(super) enum CallResult {
 }
 
 /// Calls the controller at the other end of `stream`.
-pub(super) fn call(mut stream: TcpStream, signed: &Signed, answer_max: Duration) -> CallResult {
+pub(super) fn call(mut stream: BlockingStream, signed: &Signed, answer_max: Duration) -> CallResult {
     if signed.encoded_len() + MESSAGE_HEADER_BYTES > REQUEST_BYTES_MAX {
         return CallResult::NotSent;
     }
@@ -77,8 +77,8 @@ pub(super) fn call(mut stream: TcpStream, signed: &Signed, answer_max: Duration)
 }
 
 /// The answer's message. `None` if the peer sent something else.
-fn exchange(stream: &mut TcpStream, signed: &Signed, until: Instant) -> io::Result<Option<Vec<u8>>> {
-    stream.set_write_timeout(Some(SILENCE_MAX))?;
+fn exchange(stream: &mut BlockingStream, signed: &Signed, until: Instant) -> io::Result<Option<Vec<u8>>> {
+    stream.socket.set_write_timeout(Some(SILENCE_MAX))?;
     stream.write_all(&opening(signed))?;
     let mut incoming = Incoming { bytes: Vec::new(), read: 0 };
     let mut unsent = Vec::new();
@@ -178,7 +178,7 @@ impl Incoming {
 
     /// Waits for more bytes. Returns false if there will be no complete frame: the peer disconnected, the time is over, or a frame is too
     /// large.
-    fn fill(&mut self, stream: &mut TcpStream, unsent: &mut Vec<u8>, until: Instant) -> io::Result<bool> {
+    fn fill(&mut self, stream: &mut BlockingStream, unsent: &mut Vec<u8>, until: Instant) -> io::Result<bool> {
         self.bytes.drain(..self.read);
         self.read = 0;
         let too_large = self.bytes.first_chunk::<FRAME_HEADER_BYTES>().is_some_and(|h| length_of(h) > FRAME_BYTES_MAX);
@@ -193,7 +193,7 @@ impl Incoming {
             if left.is_zero() {
                 return Ok(false);
             }
-            stream.set_read_timeout(Some(if has_pinged { left } else { left.min(PING_AFTER) }))?;
+            stream.socket.set_read_timeout(Some(if has_pinged { left } else { left.min(PING_AFTER) }))?;
             match stream.read(&mut some) {
                 Ok(0) => return Ok(false),
                 Ok(count) => {
@@ -237,7 +237,13 @@ fn complete(bytes: &[u8]) -> Completeness {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::net::TcpListener;
+    use crate::network::Blocking;
+    use std::io::{Read, Write};
+    use std::net::{TcpListener, TcpStream};
+
+    fn connect(address: String) -> BlockingStream {
+        BlockingStream::open(TcpStream::connect(address).expect("it listens"), &Blocking::Plain).unwrap()
+    }
 
     /// The result of a call to a peer that sends these frames and then waits for the end.
     fn result_of(frames: &[(u8, u8, &[u8])]) -> CallResult {
@@ -255,7 +261,7 @@ mod tests {
         });
         let signed =
             Signed { credential: b"c".to_vec().into(), request: b"r".to_vec().into(), session: None, age_ms: None };
-        let result = call(TcpStream::connect(address).expect("it listens"), &signed, Duration::from_secs(20));
+        let result = call(connect(address), &signed, Duration::from_secs(20));
         assert!(peer.join().expect("it ends").starts_with(PREFACE));
         result
     }
@@ -278,7 +284,7 @@ mod tests {
         let signed =
             Signed { credential: b"c".to_vec().into(), request: b"r".to_vec().into(), session: None, age_ms: None };
         let (begun, answer_max) = (Instant::now(), Duration::from_secs(600));
-        assert_eq!(call(TcpStream::connect(address).expect("it listens"), &signed, answer_max), CallResult::Silent);
+        assert_eq!(call(connect(address), &signed, answer_max), CallResult::Silent);
         assert!(begun.elapsed() < answer_max / 2, "a hanging peer sends no settings");
     }
 

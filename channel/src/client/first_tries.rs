@@ -3,31 +3,31 @@
 //!
 //! May wait: only commands call it.
 
-use std::net::TcpStream;
 use std::time::{Duration, Instant};
 
 use futures::FutureExt;
 use muster_proto::wire::{Signed, reply};
 
 use super::blocking_call::{CallResult, call};
+use super::blocking_stream::BlockingStream;
 use super::outcome::{CallError, Outcome};
 use super::race::Race;
 use super::retries::{Client, PATIENCE_FACTOR, Question};
 use super::route::STALL;
+use crate::network::Blocking;
 
 /// After this time without an answer the request is repeated. The usual stack needs as long to notice that its peer is gone.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
 
 impl Client {
-    /// Asks each controller at most once, and the leader that one of them names. Returns `None` if there is no plain answer, if the network
-    /// is not plain TCP, if the name service is slow, if making a credential would block, or if the leader needs a relay: then [`Client::ask`] goes on.
+    /// Asks each controller at most once, and the leader that one of them names. Returns `None` if there is no plain answer, if a handshake
+    /// fails, if the name service is slow, if making a credential would block, or if the leader needs a relay: then [`Client::ask`] goes on.
     ///
     /// # Errors
     /// See [`CallError`]. A refused request was not carried out.
     pub fn ask_at_once(&self, question: &mut Question) -> Result<Option<reply::Body>, CallError> {
-        if self.transport.credentials.blocks() || !self.transport.platform.net.is_plain_tcp() {
-            return Ok(None);
-        }
+        let way = self.transport.platform.net.blocking().filter(|_| !self.transport.credentials.blocks());
+        let Some(way) = way else { return Ok(None) };
         if self.transport.warm_route().is_some_and(|route| route.relay.is_some()) {
             return Ok(None);
         }
@@ -41,8 +41,13 @@ impl Client {
                 unreached.push(preferred.clone());
             }
             let Some((address, stream)) = connected else { continue };
+            let Ok(stream) = BlockingStream::open(stream, &way) else {
+                // The usual stack reports the cause, or finds another route.
+                question.leader = Some(preferred.clone()).filter(|_| times_named != 0);
+                break;
+            };
             let began = Instant::now();
-            match self.try_blocking(address, stream, question)?.or_redirect(|| false)? {
+            match self.try_blocking(address, stream, &way, question)?.or_redirect(|| false)? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => return Err(CallError::Refused(failure)),
                 Outcome::Answer(body, _) => return Ok(Some(body)),
                 Outcome::Redirect(leader) if unreached.contains(&leader) => {
@@ -65,18 +70,30 @@ impl Client {
         Ok(None)
     }
 
-    fn try_blocking(&self, address: &str, stream: TcpStream, question: &mut Question) -> Result<Outcome, CallError> {
+    fn try_blocking(
+        &self,
+        address: &str,
+        stream: BlockingStream,
+        way: &Blocking,
+        question: &mut Question,
+    ) -> Result<Outcome, CallError> {
         match self.send_blocking(address, stream, question)? {
             Outcome::Renamed(name) if self.transport.names.learn(address, &name) => {
                 let again = Race { preferred: address, all: &[], times_named: 0 }.run_blocking();
                 let Ok(Some((_, stream))) = again else { return Ok(Outcome::NotSent) };
+                let Ok(stream) = BlockingStream::open(stream, way) else { return Ok(Outcome::NotSent) };
                 self.send_blocking(address, stream, question)
             }
             outcome => Ok(outcome),
         }
     }
 
-    fn send_blocking(&self, address: &str, stream: TcpStream, question: &mut Question) -> Result<Outcome, CallError> {
+    fn send_blocking(
+        &self,
+        address: &str,
+        stream: BlockingStream,
+        question: &mut Question,
+    ) -> Result<Outcome, CallError> {
         // Credentials that do not block are ready at the first poll.
         let signing = self.transport.sign(address, &question.encoded);
         let Some(signed) = signing.now_or_never() else { return Ok(Outcome::NotSent) };

@@ -8,6 +8,7 @@
 //! ```
 
 mod blocking_call;
+mod blocking_stream;
 mod dial;
 mod first_tries;
 mod node;

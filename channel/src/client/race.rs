@@ -72,7 +72,7 @@ impl<'a> Race<'a> {
         attempts.filter_map(std::future::ready).next().await
     }
 
-    /// The same with plain TCP on this thread. It ends at the first name that is slow to look up, because only [`Race::run`]
+    /// The same on this thread, up to the connection of TCP. It ends at the first name that is slow to look up, because only [`Race::run`]
     /// can wait for several look-ups and connections at once.
     ///
     /// Blocks: it waits for the name service and the network.

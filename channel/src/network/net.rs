@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_proto::wire::knocked::Answer;
-
+use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::peers::identity::ExpectedPeer;
@@ -21,6 +21,19 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
 /// See [`Stream`].
 pub type BoxStream = Box<dyn Stream>;
+
+/// What a connection of the system's TCP needs to be one of a [`Net`].
+pub enum Blocking {
+    /// Nothing.
+    Plain,
+    /// A handshake with these settings.
+    Tls(Arc<rustls::ClientConfig>),
+}
+
+/// rustls requires a name for each server. It is never sent, because certificates name members of the cluster and not hosts.
+pub(crate) fn unused_server_name() -> ServerName<'static> {
+    ServerName::try_from("muster.invalid").expect("it is a host name")
+}
 
 /// The network. Addresses are `host:port`.
 pub trait Net: Send + Sync + 'static {
@@ -48,9 +61,9 @@ pub trait Net: Send + Sync + 'static {
         Box::pin(async { None })
     }
 
-    /// Whether connections are plain TCP. A command may then open them itself.
-    fn is_plain_tcp(&self) -> bool {
-        false
+    /// How a command may open a connection itself, without a runtime. `None`: it may not.
+    fn blocking(&self) -> Option<Blocking> {
+        None
     }
     /// Listens; port 0 picks a free one.
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>>;

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use muster_proto::durable::Trust;
 use rustls::client::Resumption;
@@ -39,6 +39,8 @@ pub(super) const HTTP2: &[u8] = b"h2";
 pub(super) const HTTP1: &[u8] = b"http/1.1";
 /// A handshake waits so long for a look at the files. Then it uses the certificates that were read before.
 pub(super) const REFRESH_MAX: Duration = Duration::from_millis(250);
+/// For so long after its start, a command does not look at the files again.
+const JUST_READ: Duration = Duration::from_secs(1);
 
 static FILES: Lane = Lane::new("TLSParameters", 4);
 
@@ -54,6 +56,7 @@ pub struct Tls {
     /// Only [`Tls::reload`] holds this lock.
     reloads: Mutex<Reloads<3>>,
     handshakes: OnceLock<Handle>,
+    first_read: Instant,
 }
 
 /// Everything that was read from the files at one time.
@@ -91,6 +94,7 @@ impl Tls {
             is_outdated: watch::Sender::new(false),
             reloads: Mutex::new(Reloads::new(stamps)),
             handshakes: OnceLock::new(),
+            first_read: Instant::now(),
         }))
     }
 
@@ -99,8 +103,16 @@ impl Tls {
         self.material.borrow().clone()
     }
 
+    /// Whether this is a command that has read the files a moment ago.
+    pub(super) fn is_just_read(&self) -> bool {
+        self.own.role == Role::Client && self.first_read.elapsed() < JUST_READ
+    }
+
     /// Reads the files again if they have changed, unless their file system hangs.
     pub async fn refresh(self: Arc<Self>) {
+        if self.is_just_read() {
+            return;
+        }
         let target = self.target();
         // The lane reports a hang, and the older certificates stay in use.
         let _ = FILES.call(target, REFRESH_MAX, move || self.reload()).await;

@@ -6,7 +6,7 @@ use std::sync::{Arc, LazyLock, Mutex, Once};
 use std::time::Duration;
 
 use muster_channel::{
-    BoxFuture, BoxStream, CallError, ClientOptions, Credentials, Listener, Names, Net, Platform, Question,
+    Blocking, BoxFuture, BoxStream, CallError, ClientOptions, Credentials, Listener, Names, Net, Platform, Question,
 };
 use muster_dialect::errno;
 use muster_proto::wire::{Failure, reply, request};
@@ -282,8 +282,8 @@ impl Net for ObservedNet {
         self.net.secure(stream)
     }
 
-    fn is_plain_tcp(&self) -> bool {
-        self.net.is_plain_tcp()
+    fn blocking(&self) -> Option<Blocking> {
+        self.net.blocking()
     }
 
     fn listen(&self, address: &str) -> BoxFuture<'static, std::io::Result<Box<dyn Listener>>> {

@@ -32,7 +32,10 @@ impl Client {
 
     /// As [`Client::history`], for a long listing.
     pub(crate) async fn packed_history(&self, question: ListHistory, cluster: &str) -> Result<PackedJobs, Refusal> {
-        packed(self.call(request::Body::ListHistory(ListHistory { packed: true, ..question })).await, cluster)
+        let is_short = !question.targets.is_empty();
+        let body = request::Body::ListHistory(ListHistory { packed: true, ..question });
+        let answer = if is_short { self.list(body).await } else { self.call(body).await };
+        packed(answer, cluster)
     }
 
     /// Jobs with their steps, also those that ended long ago.
