@@ -22,15 +22,19 @@ pub(super) fn platform(site: &Site) -> Result<Platform, TlsError> {
         return Ok(platform.with_tls(Some(&tls)));
     }
     let plain = config.tls_parameters.get("muster_clients").is_some_and(|clients| clients == "plain");
-    // Names of users are not looked up for nothing: it would cost a submit more than its request.
     if plain || !settings(site, &[]).is_used() {
         return Ok(platform);
     }
+    // The name service is asked only where that is needed: it would cost a submit more than its request.
     let own = geteuid();
-    let user = User::from_uid(own).ok().flatten().map_or_else(|| own.to_string(), |user| user.name);
-    let slurm_user = User::from_name(&config.slurm_user).ok().flatten().map(|user| user.uid.as_raw());
-    let owners: Vec<u32> = slurm_user.into_iter().chain([own.as_raw()]).collect();
-    let tls = settings(site, &owners).command(&user, &platform)?;
+    let has_certificate = config.tls_parameters.contains_key("muster_client_cert_file");
+    let user = has_certificate.then(|| User::from_uid(own).ok().flatten()).flatten();
+    let user = user.map_or_else(|| own.to_string(), |user| user.name);
+    let load = |owners: &[u32]| settings(site, owners).command(&user, &platform);
+    let tls = load(&[own.as_raw()]).or_else(|why| match User::from_name(&config.slurm_user) {
+        Ok(Some(slurm_user)) => load(&[slurm_user.uid.as_raw(), own.as_raw()]),
+        Ok(None) | Err(_) => Err(why),
+    })?;
     Ok(platform.with_tls(tls.as_ref()))
 }
 
