@@ -10,8 +10,8 @@
 //!
 //! `request` and `listing` use `connect` only, and nothing uses `commands`.
 //!
-//! A command never decides whether something is allowed, and stores nothing between runs. It continues to wait during a
-//! change of leader, and reports if an outcome is unknown.
+//! A command never decides whether something is allowed, and between runs it stores only which controller has answered.
+//! It continues to wait during a change of leader, and reports if an outcome is unknown.
 
 mod commands;
 mod connect;

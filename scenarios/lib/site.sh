@@ -40,6 +40,8 @@ make_directory() {
   local name
   DIR=/run/scenario BIN=/run/scenario/bin
   mount -t tmpfs -o mode=755 scenario /run || exit 1
+  # Commands remember a controller there.
+  mount -t tmpfs scenario /dev/shm || exit 1
   # Scenarios and their jobs work in WORK. The programs of the site write into RECORDS.
   WORK=$DIR/work RECORDS=$DIR/records
   mkdir -p "$DIR"/{bin,dev,etc,log,run,spool,state,tmp}

@@ -47,7 +47,9 @@ impl Client {
                 break;
             };
             let began = Instant::now();
-            match self.try_blocking(address, stream, &way, question)?.or_redirect(|| false)? {
+            let outcome = self.try_blocking(address, stream, &way, question)?;
+            self.transport.on_direct_outcome(address, &outcome);
+            match outcome.or_redirect(|| false)? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => return Err(CallError::Refused(failure)),
                 Outcome::Answer(body, _) => return Ok(Some(body)),
                 Outcome::Redirect(leader) if unreached.contains(&leader) => {

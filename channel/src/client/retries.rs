@@ -7,6 +7,7 @@ use muster_proto::wire::{Age, Failure, Ping, Signed, reply, request};
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout};
 
+use super::last_controller::LastController;
 use super::outcome::{CREDENTIAL_EXPIRED, CREDENTIAL_INVALID, CallError, Outcome, unable};
 use super::route::{Route, STALL};
 use super::session_tokens::SessionTokens;
@@ -102,6 +103,15 @@ impl Client {
     #[must_use]
     pub fn following(mut self, current: super::CurrentControllers) -> Self {
         self.transport.current = Some(current);
+        self
+    }
+
+    /// The same client for a command. It begins with the controller that gave this user the last answer on this host.
+    ///
+    /// Blocks: it reads a link in memory.
+    #[must_use]
+    pub fn remembering_controller(mut self) -> Self {
+        self.transport.last = Some(Arc::new(LastController::of_user(self.controllers())));
         self
     }
 
@@ -218,7 +228,13 @@ impl Client {
             let (address, outcome) = match transport.connect(&preferred, times_named).await {
                 Some(route) => tokio::select! {
                     biased;
-                    outcome = self.try_once(&route, &question) => (route.address.clone(), outcome?),
+                    outcome = self.try_once(&route, &question) => {
+                        let outcome = outcome?;
+                        if route.relay.is_none() {
+                            transport.on_direct_outcome(&route.address, &outcome);
+                        }
+                        (route.address.clone(), outcome)
+                    }
                     Some(leader) = Box::pin(transport.bypass(&route, question.patience)) => {
                         next = Some(leader);
                         has_moved = true;

@@ -4,12 +4,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use muster_proto::wire::controller_client::ControllerClient;
-use muster_proto::wire::{Claim, Failure, Request, Signed, request};
+use muster_proto::wire::{Claim, Failure, Request, Signed, reply, request};
 use prost::Message;
 use tokio::time::{Instant, sleep};
 use tonic::transport::Channel;
 
-use super::outcome::CallError;
+use super::last_controller::LastController;
+use super::outcome::{CallError, Outcome};
 use super::race::{Race, Winner};
 use super::route::{NoRoute, Route, RouteFinder};
 use crate::credentials::{Credentials, seal};
@@ -73,6 +74,7 @@ pub(super) struct Transport {
     pub(super) options: Arc<ClientOptions>,
     pub(super) names: Names,
     pub(super) current: Option<CurrentControllers>,
+    pub(super) last: Option<Arc<LastController>>,
     /// The connection of the last answer: usually the leader's.
     pub(super) warm: Arc<Mutex<Option<Warm>>>,
 }
@@ -87,7 +89,7 @@ pub(super) struct Warm {
 impl Transport {
     pub(super) fn new(platform: Platform, credentials: Arc<dyn Credentials>, options: ClientOptions) -> Self {
         let (names, warm) = Default::default();
-        Self { platform, credentials, options: Arc::new(options), names, current: None, warm }
+        Self { platform, credentials, options: Arc::new(options), names, current: None, last: None, warm }
     }
 
     /// Gives the request an id. `change` may set other fields.
@@ -126,7 +128,7 @@ impl Transport {
         (Instant::now(), (self.platform.wall_ms)())
     }
 
-    /// The controller of this turn, in the order of the options. Late turns also go to addresses that are new.
+    /// The controller of this turn, in the order of the options from the one that answered last. Late turns also go to addresses that are new.
     pub(super) fn nth(&self, turn: usize) -> String {
         let mut controllers = self.options.controllers.clone();
         let current = self.current.as_ref().filter(|_| turn >= TURNS_BEFORE_MOVE);
@@ -136,7 +138,19 @@ impl Transport {
                 controllers.push(address);
             }
         }
-        controllers.get(turn % controllers.len().max(1)).cloned().unwrap_or_default()
+        let first = self.last.as_ref().map_or(0, |last| last.position());
+        controllers.get((first + turn) % controllers.len().max(1)).cloned().unwrap_or_default()
+    }
+
+    /// Notes the outcome of a try at `address` without a relay. A refusal may be a fault of that controller, such as a wrong key, so
+    /// the next command begins anew.
+    pub(super) fn on_direct_outcome(&self, address: &str, outcome: &Outcome) {
+        let (Some(last), Outcome::Answer(body, _)) = (&self.last, outcome) else { return };
+        let controllers = &self.options.controllers;
+        match (body, controllers.first()) {
+            (reply::Body::Failure(_), Some(first)) => last.remember(first, controllers),
+            _ => last.remember(address, controllers),
+        }
     }
 
     pub(super) fn grpc(&self, channel: Channel) -> ControllerClient<Channel> {

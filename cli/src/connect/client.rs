@@ -87,6 +87,11 @@ impl Client {
         Self { inner: self.inner.with_names(names), ..self }
     }
 
+    /// As the channel's.
+    pub(super) fn remembering_controller(self) -> Self {
+        Self { inner: self.inner.remembering_controller(), ..self }
+    }
+
     /// The same client, which finds controllers that have moved by this host's configuration.
     pub(super) fn following_moves(self, cluster: &str) -> Self {
         Self { inner: self.inner.following(super::moves::current_controllers(cluster)), ..self }

@@ -67,6 +67,11 @@ impl Site {
         reporter.debug(&format!("cluster {cluster}, controllers {}", options.controllers.join(" ")));
         reporter.debug(&format!("credentials are made by {}", credentials.name()));
         let mut client = Client::new(&platform, credentials.clone(), options.clone()).with_names(self.names());
+        // Without TLS, a controller sends scripts and snapshots only within its own host, so it matters which one is asked.
+        let has_tls = platform.net.certificates_end_s().is_some();
+        if has_tls && options.controllers.len() > 1 {
+            client = client.remembering_controller();
+        }
         if reporter.program != "muster" {
             client = client.with_reporter(reporter);
         }
