@@ -3,6 +3,7 @@
 // A panic in a helper function should fail the test.
 
 mod authority;
+mod blocking;
 mod server;
 
 use std::path::Path;

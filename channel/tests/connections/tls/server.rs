@@ -48,7 +48,7 @@ pub(crate) async fn open(tls: Option<Arc<Tls>>) -> String {
     address
 }
 
-fn platform(tls: Option<Arc<Tls>>) -> Platform {
+pub(crate) fn platform(tls: Option<Arc<Tls>>) -> Platform {
     let net: Arc<dyn Net> = match tls {
         Some(tls) => Arc::new(TlsNet::new(Arc::new(Tcp), tls)),
         None => Arc::new(Tcp),

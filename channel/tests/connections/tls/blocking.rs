@@ -1,0 +1,89 @@
+//! The handshake of a short command.
+
+use std::net::TcpListener;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use muster_channel::{Client, ClientOptions, NoAuth, Question};
+use muster_proto::wire::{Ping, reply, request};
+use rustls::NamedGroup;
+use rustls::server::Acceptor;
+use tokio::runtime::Runtime;
+
+use super::authority::{Authority, load};
+use super::server::{open, platform};
+use super::{C1, LONG, replica, site};
+
+const ANN: &str = "muster://c/client/ann";
+const OWN_CERTIFICATE: &str = "muster_client_cert_file=%n_cert.pem muster_client_cert_key_file=%n_cert_key.pem";
+
+/// The first tries of a new command of ann.
+fn first_tries(dir: &Path, words: &str, address: &str) -> (Option<reply::Body>, Question) {
+    let options = ClientOptions {
+        cluster: "c".into(),
+        controllers: vec![address.to_owned()],
+        host: "here".into(),
+        program: "test".into(),
+        one_try: Duration::from_secs(20),
+        give_up: Duration::from_secs(20),
+    };
+    let client = Client::new(platform(Some(load(dir, ANN, words).unwrap())), Arc::new(NoAuth::new(0, 0)), options);
+    let mut question = client.question(request::Body::Ping(Ping {}));
+    (client.ask_at_once(&mut question).unwrap(), question)
+}
+
+/// On a busy machine, a command leaves its request to the usual stack.
+fn within_a_minute<T>(mut command: impl FnMut() -> Option<T>) -> T {
+    let began = Instant::now();
+    loop {
+        if let Some(result) = command() {
+            return result;
+        }
+        assert!(began.elapsed() < Duration::from_secs(60));
+    }
+}
+
+#[test]
+fn a_blocking_call_uses_tls_with_and_without_a_certificate() {
+    let (authority, runtime) = (Authority::new(), Runtime::new().unwrap());
+    let dir = site(&authority);
+    authority.issue(dir.path(), "ann", ANN, LONG);
+    for (rule, words, user) in [("", "", "ok"), ("muster_clients=mutual", OWN_CERTIFICATE, "ann")] {
+        let address = runtime.block_on(open(Some(load(dir.path(), C1, rule).unwrap())));
+        let answer = within_a_minute(|| first_tries(dir.path(), words, &address).0);
+        let reply::Body::Pong(pong) = answer else { panic!("{answer:?}") };
+        assert_eq!(pong.version.lines().nth(2), Some(user));
+    }
+}
+
+#[test]
+fn no_request_is_sent_if_either_side_refuses_a_certificate() {
+    let (own, foreign, runtime) = (Authority::new(), Authority::new(), Runtime::new().unwrap());
+    let (dir, other) = (site(&own), site(&foreign));
+    foreign.issue(other.path(), "ann", ANN, LONG);
+    let address = runtime.block_on(open(Some(replica(dir.path()))));
+    let (answer, question) = first_tries(other.path(), "", &address);
+    assert_eq!((answer, question.may_be_done()), (None, false), "the controller is not of our cluster");
+
+    let both = [&dir, &other].map(|dir| std::fs::read_to_string(dir.path().join("ca_cert.pem")).unwrap());
+    std::fs::write(other.path().join("ca_cert.pem"), both.concat()).unwrap();
+    let (answer, question) = first_tries(other.path(), OWN_CERTIFICATE, &address);
+    assert_eq!((answer, question.may_be_done()), (None, false), "the controller does not know our authority");
+}
+
+#[test]
+fn a_command_offers_only_the_fast_curve_and_gives_up_a_silent_handshake() {
+    let dir = site(&Authority::new());
+    let silent = TcpListener::bind("127.0.0.1:0").unwrap();
+    silent.set_nonblocking(true).unwrap();
+    let (mut socket, _) = within_a_minute(|| {
+        let (answer, question) = first_tries(dir.path(), "", &silent.local_addr().unwrap().to_string());
+        assert_eq!((answer, question.may_be_done()), (None, false));
+        silent.accept().ok()
+    });
+    let mut acceptor = Acceptor::default();
+    acceptor.read_tls(&mut socket).unwrap();
+    let accepted = acceptor.accept().map_err(|(why, _)| why).unwrap().unwrap();
+    assert_eq!(accepted.client_hello().named_groups(), Some(&[NamedGroup::X25519][..]));
+}
