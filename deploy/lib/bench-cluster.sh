@@ -8,7 +8,7 @@ start_bench_cluster() {
   local port i
   mkdir "$DIR"/{etc,state,spool,log,run}
   port=$(free_ports $((3 + NODES))) || exit 1
-  write_configuration "$CONTROLLERS" "$NODES" "$port" || exit 1
+  CLIENTS_USE=tls write_configuration "$CONTROLLERS" "$NODES" "$port" || exit 1
   serve_api $((port + 2 + NODES))
   start_munged || exit 1
   for ((i = 1; i <= CONTROLLERS; i++)); do start_controller "c$i"; done
@@ -16,6 +16,8 @@ start_bench_cluster() {
   for ((i = 1; i <= NODES; i++)); do start_node "n$i"; done
   until_true 30 "the replicas" all_vote || exit 1
   until_true 30 "the nodes" all_idle || exit 1
+  # After a failover, the leader is rarely the first controller.
+  until_true 30 "another leader" last_leads || exit 1
 }
 
 # serve_api PORT
@@ -24,5 +26,6 @@ serve_api() {
   sed -i "s/^SlurmctldParameters=.*/&,muster_rest_port=$1/" "$DIR/etc/slurm.conf"
   printf '%s\n' AuthAltTypes=auth/jwt "AuthAltParameters=jwt_key=$DIR/etc/jwt.key" >>"$DIR/etc/slurm.conf"
 }
+last_leads() { [ "$(leader)" = "c$CONTROLLERS" ] || muster replica transfer "c$CONTROLLERS"; }
 all_vote() { [ "$(muster status | grep -cE 'leader|follower')" -eq "$CONTROLLERS" ]; }
 all_idle() { [ "$(sinfo -h -N -o '%N %T' | grep -c idle)" -eq "$NODES" ]; }

@@ -97,14 +97,14 @@ CONF
   make_certificates
 }
 
-# Prints the lines of slurm.conf that name the certificates.
+# Prints the lines of slurm.conf that name the certificates. Commands use TLS only with CLIENTS_USE=tls, because a browser
+# would warn of the web page's certificate.
 tls_lines() {
   local pki=$DIR/etc/pki
   echo "TLSType=tls/s2n"
-  echo "TLSParameters=ca_cert_file=$pki/ca_cert.pem,ctld_cert_file=$pki/replica/%n_cert.pem,ctld_cert_key_file=$pki/replica/%n_cert_key.pem,slurmd_cert_file=$pki/node/%n_cert.pem,slurmd_cert_key_file=$pki/node/%n_cert_key.pem,muster_clients=plain"
+  echo "TLSParameters=ca_cert_file=$pki/ca_cert.pem,ctld_cert_file=$pki/replica/%n_cert.pem,ctld_cert_key_file=$pki/replica/%n_cert_key.pem,slurmd_cert_file=$pki/node/%n_cert.pem,slurmd_cert_key_file=$pki/node/%n_cert_key.pem,muster_clients=${CLIENTS_USE:-plain}"
 }
 
-# Replicas and nodes use TLS between each other. Commands do not, because munge identifies their users.
 make_certificates() {
   local SLURM_CONF=$DIR/etc/slurm.conf said
   export SLURM_CONF

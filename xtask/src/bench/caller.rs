@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
+use muster_channel::tls::{Role, TlsSite};
 use muster_channel::{Client, ClientOptions, Credentials, Munge, Platform};
 use muster_dialect::conf;
 use muster_dialect::conf::Config;
@@ -34,7 +35,21 @@ pub(super) fn client(site: &Site, config: &Config) -> Result<Client> {
         one_try: Duration::from_secs(30),
         give_up: Duration::from_secs(60),
     };
-    Ok(Client::new(Platform::real(), credentials, options))
+    Ok(Client::new(with_tls(site, config, Platform::real(), Role::Client, "bench")?, credentials, options))
+}
+
+/// `platform` with the certificates of the member `name`.
+pub(super) fn with_tls(site: &Site, config: &Config, platform: Platform, role: Role, name: &str) -> Result<Platform> {
+    let settings = TlsSite {
+        tls_type: &config.tls_type,
+        parameters: &config.tls_parameters,
+        slurm_conf: &site.directory.join("etc/slurm.conf"),
+        cluster: &config.cluster_name,
+        owners: &[rustix::process::geteuid().as_raw()],
+    };
+    let tls =
+        if role == Role::Client { settings.command(name, &platform) } else { settings.daemon(role, name, &platform) };
+    Ok(platform.with_tls(tls?.as_ref()))
 }
 
 /// The same client with session tokens, for many submits.

@@ -14,6 +14,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
+use muster_channel::tls::Role;
 use muster_channel::{Credentials, Munge, Names, Platform};
 use muster_dialect::conf::Config;
 use muster_model::agent::AgentOptions;
@@ -21,7 +22,7 @@ use muster_noded::journal::MemoryJournal;
 use muster_noded::{Noded, Settings};
 use muster_proto::durable::Hardware;
 
-use super::caller::config;
+use super::caller::{config, with_tls};
 use super::failover::{leader, start, wait_whole};
 use super::http;
 use super::site::Site;
@@ -53,20 +54,21 @@ const ARRAY_TASKS: usize = 1_000;
 
 /// Runs the benchmark and prints the results.
 pub(crate) fn run(nodes: &Nodes) -> Result<()> {
-    let variables = [("MUSTER_DEMO_SIMULATED", nodes.nodes.to_string()), ("MUSTER_DEMO_TLS", "no".to_owned())];
+    let variables = [("MUSTER_DEMO_SIMULATED", nodes.nodes.to_string())];
     let site = Site::muster_with(&variables)?;
     println!("machine: {}", super::disk::machine());
-    println!("credentials: munge, one munged for controllers and nodes; no TLS");
+    println!("credentials: munge, one munged for controllers and nodes; TLS, with a certificate for each node");
     let config = config(&site)?;
     let cut = if nodes.are_relayed { Some(address_of(&config, &leader(&site)?)?) } else { None };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (stop, stopped) = tokio::sync::oneshot::channel::<()>();
+    let platforms = platforms(&site, &config, nodes.nodes, cut)?;
     let begun = Instant::now();
     std::thread::scope(|scope| -> Result<()> {
         let (site, config) = (&site, &config);
         scope.spawn(move || {
             runtime.block_on(async {
-                let held = crowd(site, config, nodes.nodes, cut).await;
+                let held = crowd(site, config, platforms).await;
                 if let Err(why) = &held {
                     eprintln!("the nodes did not start: {why:#}");
                 }
@@ -184,9 +186,8 @@ fn sessions(config: &Config) -> usize {
     http::doors(config).iter().find_map(of).unwrap_or(0)
 }
 
-/// `cut`: the address of a controller that the nodes do not reach.
-async fn crowd(site: &Site, config: &Config, nodes: usize, cut: Option<String>) -> Result<Vec<Noded>> {
-    let credentials: Arc<dyn Credentials> = Arc::new(Munge::load(Some(&site.directory.join("run/munge.sock")))?);
+/// The network of each node. `cut`: the address of a controller that the nodes do not reach.
+fn platforms(site: &Site, config: &Config, nodes: usize, cut: Option<String>) -> Result<Vec<Platform>> {
     let mut platform = Platform::real();
     if nodes > wide_step::NODES_MAX {
         platform.net = Arc::new(Unreachable::default());
@@ -194,12 +195,17 @@ async fn crowd(site: &Site, config: &Config, nodes: usize, cut: Option<String>) 
     if let Some(address) = cut {
         platform.net = Arc::new(CutLink { net: platform.net, address });
     }
+    (1..=nodes).map(|number| with_tls(site, config, platform.clone(), Role::Node, &format!("s{number}"))).collect()
+}
+
+async fn crowd(site: &Site, config: &Config, platforms: Vec<Platform>) -> Result<Vec<Noded>> {
+    let credentials: Arc<dyn Credentials> = Arc::new(Munge::load(Some(&site.directory.join("run/munge.sock")))?);
     let mut held = Vec::new();
-    for number in 1..=nodes {
+    for (number, platform) in (1..).zip(platforms) {
         let settings = settings(config, &platform, number);
         let journal = Arc::new(MemoryJournal::default());
         let steps = Arc::new(QuickSteps::default());
-        let noded = Noded::start(settings, platform.clone(), credentials.clone(), steps, journal).await;
+        let noded = Noded::start(settings, platform, credentials.clone(), steps, journal).await;
         held.push(noded.context("a node daemon does not start")?);
     }
     Ok(held)

@@ -135,11 +135,15 @@ fn curl(site: &Site, number: usize, path: &str, times: usize) -> Result<Command>
     let url = fs::read_to_string(site.directory.join("run/rest.url")).or_else(|_| {
         let config = caller::config(site)?;
         let port = config.rest_port(false).and_then(Result::ok).context("the cluster has no REST API")?;
-        anyhow::Ok(format!("http://{}:{port}", config.slurmctld_hosts[number % config.slurmctld_hosts.len()].addr))
+        anyhow::Ok(format!("https://{}:{port}", config.slurmctld_hosts[number % config.slurmctld_hosts.len()].addr))
     })?;
     let header = site.run("scontrol", &["token"])?.trim().replace("SLURM_JWT=", "X-SLURM-USER-TOKEN: ");
     let url = format!("{}/slurm/v0.0.45/{path}#[1-{times}]", url.trim());
-    Ok(at_lowest_priority(&["curl", "-fsS", "--fail-early", "--noproxy", "*", "-H", &header, &url]))
+    let mut curl = at_lowest_priority(&["curl", "-fsS", "--fail-early", "--noproxy", "*", "-H", &header, &url]);
+    if url.starts_with("https:") {
+        curl.arg("--cacert").arg(site.directory.join("etc/pki/ca_cert.pem"));
+    }
+    Ok(curl)
 }
 
 /// Real clients run on other hosts.
