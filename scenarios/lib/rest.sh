@@ -2,6 +2,8 @@
 # shellcheck shell=bash
 
 need curl jq openssl
+# shellcheck disable=SC2034 # start_site reads it
+SCENARIO_TLS=no
 # The controllers need these two paths before start_site has set DIR.
 # shellcheck disable=SC2034 # scenarios read JWKS
 KEY=/run/scenario/etc/jwt.key JWKS=/run/scenario/etc/jwks.json API=/slurm/v0.0.45 URL=http://127.0.0.1:6830

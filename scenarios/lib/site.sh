@@ -3,6 +3,7 @@
 
 USERS=(alice bob carol)
 BUILT=$(realpath -m "${MUSTER_BIN_DIR:-${CARGO_TARGET_DIR:-$SCENARIOS/../target}/debug}")
+SCENARIO_FOLDER=$(basename "$(dirname "$(realpath "$0")")")
 read -ra CONTROLLERS <<<"${SCENARIO_CONTROLLERS:-c1 c2 c3}"
 
 # set_local_time HOUR MINUTE SECOND: chooses the time zone in which it is this time now. So an hour or a day ends during
@@ -21,6 +22,7 @@ start_site() {
   add_users
   write_site "$@"
   if declare -F write_site_files >/dev/null; then write_site_files; fi
+  if uses_tls; then make_certificates || exit 1; fi
   ip link set lo up
   start_munged || exit 1
   copy_empty_rows "$1"
@@ -34,6 +36,10 @@ start_site() {
   until_true 60 "the controllers" do_all_vote || exit 1
   until_true 60 "the first round of usage" has_counted_usage || exit 1
 }
+
+# The scenarios of commands and steps take the path of users at a site. SCENARIO_TLS=no is for one whose daemons have no
+# certificates, or whose client has no TLS.
+uses_tls() { [[ ${SCENARIO_TLS:-} != no && $SCENARIO_FOLDER =~ ^(steps|policy|reports)$ ]]; }
 
 # Everything is in memory, and readable for the users wherever the programs were built.
 make_directory() {
@@ -102,6 +108,7 @@ SlurmdPidFile=$DIR/run/%n.self.pid
 SlurmdParameters=config_overrides
 Include $1.conf
 CONF
+  if uses_tls; then CLIENTS_USE=tls tls_lines >>"$SLURM_CONF"; fi
   for line in "${@:2}"; do
     [[ $line == NodeName=* || $line == PartitionName=* ]] || sed -i "/^${line%%=*}=/d" "$DIR"/etc/*.conf
     echo "$line" >>"$SLURM_CONF"

@@ -2,6 +2,8 @@
 # ConstrainDevices guards the GPUs that a dynamic node detects only if jobs can ask for them.
 # docs/operating/dynamic-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
+# A dynamic node has no certificate.
+export SCENARIO_TLS=no
 need cc
 need_controllers memory
 start_site confined MaxNodeCount=3 'PartitionName=all Nodes=ALL'

@@ -2,6 +2,8 @@
 # AutoDetect asks the vendor's library for GPUs, MIG devices and links. Without the library the node is drained.
 # gres.conf(5) AutoDetect, Flags; gres.html: MIG Management. gpu-library.c stands in for both libraries.
 . "$(dirname "$0")/../lib/scenario.sh"
+# A dynamic node has no certificate.
+export SCENARIO_TLS=no
 need cc
 start_site plain MaxNodeCount=9 'PartitionName=all Nodes=ALL' \
   'NodeName=g1 NodeAddr=127.0.0.1 Port=7009 CPUs=4 RealMemory=8000 Gres=gpu:a100:3,gpu:a100_3g.20gb:2'

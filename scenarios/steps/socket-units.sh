@@ -2,6 +2,8 @@
 # l3cache_as_socket and numa_node_as_socket change what a node counts as a socket. hwloc makes up the processors.
 # slurm.conf(5): SlurmdParameters; slurmd(8): -C, --parameters. Slurm 26.05 prints the same counts.
 . "$(dirname "$0")/../lib/scenario.sh"
+# A dynamic node has no certificate.
+export SCENARIO_TLS=no
 [[ $(/sbin/ldconfig -p) == *libhwloc.so.15* ]] || { echo "it needs libhwloc" && exit 77; }
 export HWLOC_SYNTHETIC="package:2 numa:2 l3:2 core:2 pu:1"
 start_site plain MaxNodeCount=8 "NodeName=n5 NodeAddr=127.0.0.1 Port=7005 Parameters=l3cache_as_socket" "PartitionName=own Nodes=n5"
