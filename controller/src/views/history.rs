@@ -7,6 +7,7 @@ use muster_model::cluster::{Job, Table};
 use muster_proto::durable::StepRecord;
 use muster_proto::wire::{JobInfo, JobList, ListHistory};
 use muster_raft_store::ReadError;
+use prost::Message;
 
 use super::advice::advice;
 use super::amendments::Amendments;
@@ -23,8 +24,8 @@ use crate::context::ReplicaContext;
 use crate::request::{Refusal, Visibility};
 use crate::services::limits::ReservedMemory;
 
-/// Jobs whose steps are read at once.
-const CHUNK_JOBS: usize = 1_000;
+/// Jobs and steps after which other work gets a turn.
+const CHUNK_ROWS: usize = 1_000;
 
 /// A run of a job, which may not have started: sluid and number of the run.
 type Run = (u64, u32);
@@ -62,7 +63,7 @@ pub(crate) async fn history(
     })
     .await?;
     let jobs: Vec<Job> = if request.duplicates { found.into_values().collect() } else { newest_of_each(found) };
-    let mut jobs = with_steps(member, jobs).await?;
+    let mut jobs = with_steps(member, jobs, request, memory).await?;
     jobs.sort_by_key(|(job, _)| (job.row.submit_ms, job.row.job_id, job.row.array_task));
     let rows_max = if request.max_rows == 0 { usize::MAX } else { request.max_rows as usize };
     let list = JobList { index, now_ms: context.now_ms, ..JobList::default() };
@@ -95,17 +96,30 @@ fn newest_of_each(found: BTreeMap<Run, Job>) -> Vec<Job> {
 }
 
 /// Adds the steps and amendments. `jobs` are sorted by sluid and run.
-async fn with_steps(member: &ReplicaContext, jobs: Vec<Job>) -> Result<Vec<(Job, Vec<StepRecord>)>, Refusal> {
+async fn with_steps(
+    member: &ReplicaContext,
+    jobs: Vec<Job>,
+    request: &ListHistory,
+    memory: &mut ReservedMemory,
+) -> Result<Vec<(Job, Vec<StepRecord>)>, Refusal> {
     let no_steps = member.local.read(|cluster| cluster.enforced().no_steps);
     let (mut past, mut amendments) = (PastSteps::of(member), Amendments::of(member));
     let mut found = Vec::with_capacity(jobs.len());
-    for jobs in jobs.chunks(CHUNK_JOBS) {
-        for job in jobs {
-            let living = if no_steps { Vec::new() } else { job.step_records() };
-            let steps = if living.is_empty() { past.of_run(job)? } else { living };
-            found.push((amendments.amended(job)?, steps.into_iter().map(step_record).collect()));
+    let mut rows = 0;
+    for job in &jobs {
+        let living = if no_steps || request.without_steps { Vec::new() } else { job.step_records() };
+        let steps = match living.is_empty() {
+            _ if request.without_steps => living,
+            true => past.of_run(job)?,
+            false => past.with_older(job, living)?,
+        };
+        memory.take(steps.iter().map(Message::encoded_len).sum())?;
+        rows += 1 + steps.len();
+        found.push((amendments.amended(job)?, steps.into_iter().map(step_record).collect()));
+        if rows >= CHUNK_ROWS {
+            rows = 0;
+            tokio::task::yield_now().await;
         }
-        tokio::task::yield_now().await;
     }
     Ok(found)
 }

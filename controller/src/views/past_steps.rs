@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use muster_dialect::errno;
+use muster_dialect::step::StepId;
 use muster_model::cluster::{Job, Table, settle, step_id_of};
 use muster_proto::durable::StepRecord;
 
@@ -47,6 +48,20 @@ impl<'m> PastSteps<'m> {
         }
         steps.values_mut().for_each(|step| settle(step, attempt));
         Ok(steps.into_values().collect())
+    }
+
+    /// `living` are the steps of a run that is in memory, in the order of `sacct`. Its oldest steps may be in the table.
+    pub(super) fn with_older(&mut self, job: &Job, mut living: Vec<StepRecord>) -> Result<Vec<StepRecord>, Refusal> {
+        let first = living.partition_point(|step| !StepId(step_id_of(step)).is_normal());
+        let numbered = living.last().map_or(0, step_id_of) as usize + 1;
+        if first == living.len() || living.len() - first == numbered {
+            return Ok(living);
+        }
+        let mut steps: BTreeMap<u32, StepRecord> =
+            self.of_run(job)?.into_iter().map(|it| (step_id_of(&it), it)).collect();
+        steps.extend(living.drain(first..).map(|step| (step_id_of(&step), step)));
+        living.extend(steps.into_values().filter(|step| StepId(step_id_of(step)).is_normal()));
+        Ok(living)
     }
 
     /// The next row whose key begins with `run`.

@@ -34,6 +34,8 @@ pub struct RunQuery {
     pub ends_now: bool,
     /// `-X`: no steps.
     pub allocations: bool,
+    /// With `allocations`: nothing is shown that the steps of a job add up to.
+    pub needs_no_steps: bool,
     /// `-D`: earlier runs of requeued jobs too, and older jobs with the same id.
     pub duplicates: bool,
     /// `--whole-hetjob`. With `false` an id means only one component; with `true` any component means all.
@@ -63,6 +65,7 @@ impl RunQuery {
         ListHistory {
             in_detail: false,
             with_advice: false,
+            without_steps: self.allocations && self.needs_no_steps,
             targets: self.jobs.iter().map(target).collect(),
             users: self.users.clone(),
             accounts,

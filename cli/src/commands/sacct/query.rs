@@ -14,6 +14,9 @@ use super::{completion, filter, stored};
 use crate::connect::{user_id, zone};
 use crate::listing::{Notation, Options, QueryError, words};
 
+/// The fields of a job that add up its steps.
+const SUMS_OF_STEPS: [&str; 3] = ["SystemCPU", "TotalCPU", "UserCPU"];
+
 /// Which runs, and how they are shown.
 pub(super) struct HistoryQuery {
     /// `--json` or `--yaml`.
@@ -46,9 +49,11 @@ impl HistoryQuery {
             return Err(QueryError::Value(format!("Invalid unit type '{unit}'. Possible options are 'KMGTP'")));
         }
         let stored = stored::wanted(parsed, !jobs.is_empty())?;
+        let (notation, format) = (Notation::read(options.parsed)?, format(options));
+        let needs_no_steps = notation.is_none() && format.fields().all(|field| !SUMS_OF_STEPS.contains(&field.name));
         Ok(Self {
             stored,
-            notation: Notation::read(options.parsed)?,
+            notation,
             runs: RunQuery {
                 users: users(parsed, &list("user"), !jobs.is_empty())?,
                 accounts: list("accounts"),
@@ -57,13 +62,14 @@ impl HistoryQuery {
                 filter: filter::read(options)?,
                 is_truncated: parsed.has("truncate"),
                 allocations: parsed.has("allocations") || stored != Stored::None,
+                needs_no_steps,
                 duplicates: parsed.has("duplicates"),
                 whole_het_jobs: parsed.last("whole-hetjob").map(|it| !it.is_some_and(|it| it.starts_with(['n', 'N']))),
                 jobs,
                 ..RunQuery::default()
             }
             .in_period(start_ms, end_ms, now_ms, &zone()),
-            listing: options.table(format(options))?,
+            listing: options.table(format)?,
         })
     }
 }

@@ -135,6 +135,9 @@ pub(crate) fn with(bits: &[u8], position: u32, is_in: bool) -> Bytes {
     set.to_bytes().into()
 }
 
+/// Ended steps of one job that are kept in memory. Older ones are in the history.
+pub(crate) const ENDED_STEPS_MAX: usize = 1_000;
+
 /// All steps of one attempt that are kept in memory.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Steps {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use muster_proto::durable::{BlobRef, StepProgress, StepRecord, StepSpec};
 use prost::Message;
 
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::{Event, Row, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::past_steps::StepKey;
@@ -67,13 +68,16 @@ impl Cluster {
         }
     }
 
-    /// Drops the oldest ended step of a job that has more than `max`.
-    pub(crate) fn forget_old_step(&mut self, sluid: u64, max: usize) {
+    /// Moves the oldest ended step of a job that has more than `max` to the history.
+    pub(crate) fn move_old_step(&mut self, sluid: u64, max: usize) {
         let Some(oldest) = self.jobs.get(sluid).and_then(|job| job.steps().oldest_beyond(max)) else { return };
         let Some(job) = self.jobs.rows.get_mut(&sluid).map(Arc::make_mut) else { return };
         let attempt = job.newest_attempt().map_or(0, |attempt| attempt.number);
-        if let Some(step) = job.steps_mut().remove(oldest) {
-            self.touch_step(StepKey { sluid, attempt, step: oldest }, &step);
+        let Some(step) = job.steps_mut().remove(oldest) else { return };
+        let key = StepKey { sluid, attempt, step: oldest };
+        self.touch_step(key, &step);
+        if self.has(Feature::AllStepsKept) {
+            self.write_step_history(key, step);
         }
     }
 
@@ -95,13 +99,17 @@ impl Cluster {
             if !step.has_ended() {
                 self.drop_step_references(step.made());
             }
-            if self.enforced().no_steps {
-                continue;
-            }
-            let value = Some(step.record().encode_to_vec());
-            self.changed.write_to_disk(Row { table: Table::StepHistory, key: key.bytes(), value });
-            self.past_steps.note_moved(key, step);
+            self.write_step_history(key, step);
         }
+    }
+
+    fn write_step_history(&mut self, key: StepKey, step: Arc<Step>) {
+        if self.enforced().no_steps {
+            return;
+        }
+        let value = Some(step.record().encode_to_vec());
+        self.changed.write_to_disk(Row { table: Table::StepHistory, key: key.bytes(), value });
+        self.past_steps.note_moved(key, step);
     }
 
     pub(super) fn step_at(&self, key: StepKey) -> Option<&Arc<Step>> {

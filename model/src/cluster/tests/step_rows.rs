@@ -140,7 +140,7 @@ fn a_step_that_its_node_never_launched_is_cancelled_and_one_that_succeeded_stays
 }
 
 #[test]
-fn old_ended_steps_are_forgotten_and_numbers_go_on() {
+fn old_ended_steps_leave_the_memory_and_numbers_go_on() {
     let mut scene = Scene::up();
     let sluid = scene.run(batch(), &[(0, 0b1111)]);
     for number in 0..4 {
@@ -149,10 +149,10 @@ fn old_ended_steps_are_forgotten_and_numbers_go_on() {
             scene.exit(sluid, 0, number, 0);
         }
     }
-    scene.cluster.forget_old_step(sluid, 2);
+    scene.cluster.move_old_step(sluid, 2);
     let left: Vec<u32> = scene.job(sluid).step_records().iter().map(step_id_of).collect();
     assert_eq!(left, [BATCH, 1, 2, 3]);
-    scene.cluster.forget_old_step(sluid, 2);
+    scene.cluster.move_old_step(sluid, 2);
     assert_eq!(scene.job(sluid).step_records().len(), 4);
 }
 

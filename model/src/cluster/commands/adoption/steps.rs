@@ -5,9 +5,10 @@ use muster_proto::durable::{
     NodeAttempt, NodeStep, RecordStepExit, StepExit, StepNode, StepProgress, StepRecord, StepSpec, StepState,
 };
 
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::allocations;
-use crate::cluster::tables::step::{one_task_on, with};
+use crate::cluster::tables::job::{Job, allocations};
+use crate::cluster::tables::step::{ENDED_STEPS_MAX, one_task_on, with};
 
 /// Longest name of an adopted step, bytes. It is only displayed.
 const STEP_NAME_BYTES_MAX: usize = 256;
@@ -41,6 +42,14 @@ impl Cluster {
         let _ = self.record_step_exit(&RecordStepExit { sluid, attempt, node, epoch, step_id, exit });
     }
 
+    /// Whether the job may have had this step, which has left the memory since. Its row must not be written twice.
+    fn may_be_in_history(&self, job: &Job, step_id: u32) -> bool {
+        let steps = job.steps();
+        self.has(Feature::AllStepsKept)
+            && step_id < steps.next_number()
+            && steps.oldest_beyond(ENDED_STEPS_MAX - 1).is_some()
+    }
+
     /// Adds the step, or this node to it.
     fn adopt_step(&mut self, sluid: u64, node: u32, found: &NodeStep) {
         let Some((job, attempt)) = self.placed(sluid).filter(|(_, attempt)| attempt.start_ms != 0) else { return };
@@ -52,6 +61,7 @@ impl Cluster {
         let (mut made, mut progress) = match job.step(found.step_id) {
             Some(step) if step.has_ended() => return,
             Some(step) => (step.made().clone(), step.progress.clone()),
+            None if found.ended && self.may_be_in_history(job, found.step_id) => return,
             None => {
                 let name = found.name[..found.name.floor_char_boundary(STEP_NAME_BYTES_MAX)].to_owned();
                 let spec = Some(StepSpec { step_id: found.step_id, name, ..StepSpec::default() });

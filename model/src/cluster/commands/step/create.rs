@@ -22,14 +22,12 @@ use crate::cluster::commands::step::room::Room;
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, is_ending};
-use crate::cluster::tables::step::{batch_step, has, one_task_on};
+use crate::cluster::tables::step::{ENDED_STEPS_MAX, batch_step, has, one_task_on};
 use crate::placement::gres::allocated_gpus;
 use crate::resources::BitSet;
 
 /// A client sends this for the next free number.
 const NEXT_STEP: u32 = u32::MAX;
-/// Ended steps of one job that are kept in memory. Older ones are dropped.
-pub(super) const ENDED_STEPS_MAX: usize = 1_000;
 /// Live steps of one job, because a signal to the job changes all of them. srun waits until one has ended.
 const LIVE_STEPS_MAX: usize = 5_000;
 
@@ -91,7 +89,7 @@ impl Cluster {
         let spec = made.spec.clone().unwrap_or_default();
         self.keep_step_blobs(made.user, command, &spec)?;
         self.add_step(command.sluid, made, StepProgress::default());
-        self.forget_old_step(command.sluid, ENDED_STEPS_MAX);
+        self.move_old_step(command.sluid, ENDED_STEPS_MAX);
         self.take_recovery_of_step(command.sluid, &spec);
         let job_id = self.jobs.get(command.sluid).map_or(0, |job| job.row.job_id);
         Ok(Answer { sluid: command.sluid, job_id, step_id: spec.step_id, ..done() })

@@ -8,11 +8,12 @@ use muster_dialect::step::StepId;
 use muster_dialect::{cpus_per_node, errno, hostlist};
 use muster_proto::durable::{Answer, CreateStep, HetStep, Origin, StepProgress, StepRecord};
 
-use super::create::{ENDED_STEPS_MAX, Planning};
+use super::create::Planning;
 use crate::cluster::bounds::{STEP, check};
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, step_id_of};
+use crate::cluster::tables::step::ENDED_STEPS_MAX;
 
 impl Cluster {
     pub(crate) fn create_het_step(&mut self, origin: &Origin, command: &CreateStep) -> CommandResult {
@@ -28,7 +29,7 @@ impl Cluster {
         }
         for (part, step) in parts.iter().zip(steps) {
             self.add_step(part.sluid, step, StepProgress::default());
-            self.forget_old_step(part.sluid, ENDED_STEPS_MAX);
+            self.move_old_step(part.sluid, ENDED_STEPS_MAX);
         }
         Ok(answer)
     }
