@@ -5,7 +5,6 @@ export SCENARIO_CONTROLLERS="c1 c2 c3"
 . "$(dirname "$0")/../lib/scenario.sh"
 need strace
 start_site plain
-[ ${#CONTROLLERS[@]} -gt 1 ] || exit 77
 HINT=/dev/shm/.muster-1001-127.0.0.1:6817
 
 # Prints the controllers that a submit of alice calls.

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use muster_dialect::tres::{TresList, TresName};
+use muster_dialect::tres::{TresList, TresName, split_sign};
 use muster_proto::durable::{Limit, LimitKind};
 
 /// The value that removes a limit.
 pub const NO_LIMIT: u64 = u64::MAX;
+/// The highest result of `+=`, by sacctmgr(1).
+const RELATIVE_MAX: u64 = 18_446_744_073_709_551_600;
 
 /// Whether a limit holds for an account as a whole (`Grp…`). All others are inherited by what is below the account.
 pub fn is_of_group(kind: LimitKind) -> bool {
@@ -64,10 +66,19 @@ impl Limits {
 /// Replaces, adds and removes limits. The result is in order of kind and resource.
 pub(crate) fn merge(rows: &mut Vec<Limit>, changes: &[Limit]) {
     for change in changes {
-        rows.retain(|row| (row.kind, &row.tres) != (change.kind, &change.tres));
-        if change.value != NO_LIMIT {
-            rows.push(change.clone());
+        let new = absolute(rows, change);
+        rows.retain(|row| (row.kind, &row.tres) != (new.kind, &new.tres));
+        if new.value != NO_LIMIT {
+            rows.push(new);
         }
     }
     rows.sort_by(|one, other| (one.kind, &one.tres).cmp(&(other.kind, &other.tres)));
+}
+
+/// What `change` makes of the limit in `rows`. For `+=` and `-=`, a missing limit counts as 0.
+fn absolute(rows: &[Limit], change: &Limit) -> Limit {
+    let Some((sign, tres)) = split_sign(&change.tres) else { return change.clone() };
+    let present = rows.iter().find(|row| row.kind == change.kind && row.tres == tres).map_or(0, |row| row.value);
+    let value = if sign == '+' { present.saturating_add(change.value) } else { present.saturating_sub(change.value) };
+    Limit { kind: change.kind, tres: tres.to_owned(), value: value.min(RELATIVE_MAX) }
 }

@@ -201,6 +201,7 @@ features! {
     LaunchPauses = 13, "A node that fails a launch and stays in service gets no job of that user for a while.";
     StoppedRuns = 13, "A run that ends through `scancel --signal` with TERM or KILL does not restart.";
     AllStepsKept = 13, "The history keeps the ended steps of a run beyond the newest 1,000.";
+    RelativeLimits = 13, "A limit of resources can be changed with `+=` and `-=`.";
     MessengerAddresses = 13, "`--mail-user` may have a colon.";
 }
 

@@ -154,7 +154,7 @@ fn wall(text: &str) -> Option<u64> {
     }
 }
 
-/// `cpu=4`, `mem=2G`; `cpu=-1` removes the limit.
+/// `cpu=4`, `mem=2G`; `cpu=-1` removes the limit. `cpu+=4` gives the name `+cpu`.
 fn tres(item: &str) -> Result<(String, u64), String> {
     let error = |why: &str| format!("sacctmgr: error: slurmdb_format_tres_str: {why}");
     let Some((name, amount)) = item.split_once('=') else {
@@ -165,8 +165,12 @@ fn tres(item: &str) -> Result<(String, u64), String> {
             "no value given as TRES type/id.".to_owned()
         }));
     };
-    if name.ends_with(['+', '-']) {
-        return Err(format!("sacctmgr: error: {item}: not supported by this version: give the new amount with ="));
+    if let Some(plain) = name.strip_suffix(['+', '-']).filter(|plain| !plain.ends_with(['+', '-'])) {
+        let sign = &name[plain.len()..];
+        return match tres(&format!("{plain}={amount}"))? {
+            (_, NO_LIMIT) => Err(invalid(plain, amount)),
+            (known, amount) => Ok((format!("{sign}{known}"), amount)),
+        };
     }
     let known = TresName::parse(name).ok_or_else(|| error(&format!("no TRES known by type {name}")))?;
     if amount == "-1" {
@@ -204,6 +208,7 @@ mod tests {
             ("grpwall=2-0", "GrpWall 2-00:00:00"),
             ("maxjobs=-1", "MaxJobs NONE"),
             ("grptres=cpu=-1", "GrpTres NONE"),
+            ("grptres=node=2,mem-=8G,gres/gpu+=2", "GrpTres node=2,mem-=8G,gres/gpu+=2"),
         ] {
             assert_eq!(read(ASSOCIATION_LIMITS, text).as_deref(), Ok(expected), "{text}");
         }

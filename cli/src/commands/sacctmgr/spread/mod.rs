@@ -5,13 +5,17 @@
 //! ```
 //!
 //! Nothing is changed unless every cluster that is concerned answers and accepts its part. The logs do not agree on a commit, so
-//! a cluster can still fail in the last step. It is named then, and a repeat of the command changes only what is missing.
+//! a cluster can still fail in the last step. It is named then, and a repeat of the command changes only what is missing,
+//! unless it adds to a limit.
 
 mod licenses;
 mod statements;
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
+
+use muster_dialect::tres::split_sign;
+use muster_proto::durable::accounting_change::Change;
 
 use super::merged_text::merge;
 use super::parse::cluster;
@@ -132,8 +136,10 @@ fn names_cluster(parts: &[ClusterChange], line: &str) -> bool {
 /// A cluster that fails does not keep the later ones from their change.
 fn commit(parts: &[ClusterChange]) -> Result<(), Stop> {
     let mut failed = Vec::new();
+    let mut adds_again = false;
     for it in parts {
         let requests = it.part().requests.take();
+        adds_again |= requests.iter().flatten().any(has_relative_limit);
         if let Err(stop) = requests.iter().try_for_each(|changes| it.session.change(changes)) {
             to_stderr(&format!(" Cluster {}: {}\n", it.session.cluster(), stop.line()));
             failed.push(it.session.cluster());
@@ -142,10 +148,21 @@ fn commit(parts: &[ClusterChange]) -> Result<(), Stop> {
     if failed.is_empty() {
         return Ok(());
     }
-    Err(Stop::error(format!(
-        " Cluster {} may lack the change. Repeat the command: that does no harm in the others.",
-        failed.join(",")
-    )))
+    let advice = match adds_again {
+        true => "Look at the limits there, and set them with =. A repeat of += or -= would count twice in the others.",
+        false => "Repeat the command: that does no harm in the others.",
+    };
+    Err(Stop::error(format!(" Cluster {} may lack the change. {advice}", failed.join(","))))
+}
+
+fn has_relative_limit(change: &Change) -> bool {
+    let limits = match change {
+        Change::ModifyAccounts(change) => change.settings.as_ref().map(|it| &it.limits),
+        Change::ModifyUsers(change) => change.settings.as_ref().map(|it| &it.limits),
+        Change::ModifyQos(change) => change.settings.as_ref().map(|it| &it.limits),
+        _ => None,
+    };
+    limits.into_iter().flatten().any(|limit| split_sign(&limit.tres).is_some())
 }
 
 impl ClusterChange {

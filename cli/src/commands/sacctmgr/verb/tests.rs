@@ -159,7 +159,7 @@ fn a_word_or_an_operator_that_would_not_act_changes_nothing() {
     }
     for (record, limits) in [("account lab", limits::ASSOCIATION_LIMITS), ("qos spare", limits::QOS_LIMITS)] {
         for limit in limits {
-            let changes = ["+=1", "-=1", "+=cpu=1", "-=cpu=1", "=gres/gpu+=1", "="];
+            let changes = ["+=1", "-=1", "+=cpu=1", "-=cpu=1", "=gres/gpu+=", "="];
             lines.extend(changes.map(|it| format!("modify {record} set {}{it}", limit.name)));
         }
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use muster_dialect::errno;
 use muster_dialect::qos::QosFlag;
-use muster_dialect::tres::TresName;
+use muster_dialect::tres::{TresName, split_sign};
 use muster_proto::durable::{
     AssociationRow, AssociationSettings, Limit, LimitKind, NameChanges, QosRow, QosSettings, RefusalCode,
 };
@@ -31,7 +31,7 @@ impl Draft<'_> {
         row: &mut AssociationRow,
         settings: &AssociationSettings,
     ) -> Result<(), Refusal> {
-        check_limits(&settings.limits)?;
+        self.check_limits(&settings.limits)?;
         merge(&mut row.limits, &settings.limits);
         row.shares = settings.shares.unwrap_or(row.shares);
         row.priority = settings.priority.unwrap_or(row.priority);
@@ -81,7 +81,7 @@ impl Draft<'_> {
 
     /// [`Draft::set_association`] for a QOS.
     pub(super) fn set_qos(&self, row: &mut QosRow, settings: &QosSettings) -> Result<(), Refusal> {
-        check_limits(&settings.limits)?;
+        self.check_limits(&settings.limits)?;
         merge(&mut row.limits, &settings.limits);
         if let Some(description) = &settings.description {
             row.description = self.text(description)?;
@@ -110,6 +110,23 @@ impl Draft<'_> {
         ];
         for (own, new) in factors.into_iter().filter(|(_, new)| new.is_some()) {
             *own = new.filter(|new| *new != NO_LIMIT);
+        }
+        Ok(())
+    }
+
+    fn check_limits(&self, limits: &[Limit]) -> Result<(), Refusal> {
+        for limit in limits {
+            let name = match split_sign(&limit.tres) {
+                Some((_, name)) if self.cluster.has(Feature::RelativeLimits) && !name.is_empty() => name,
+                Some(_) if self.purpose == Purpose::Plan => {
+                    let why = format!("+= and -= need feature level {}", Feature::RelativeLimits.level());
+                    return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
+                }
+                _ => &limit.tres,
+            };
+            if limit.kind() == LimitKind::Unspecified || (!name.is_empty() && TresName::parse(name).is_none()) {
+                return Err(Refusal::new(errno::SLURM_ERROR, format!("no TRES known by type {}", limit.tres)));
+            }
         }
         Ok(())
     }
@@ -174,16 +191,6 @@ pub(super) fn sets_qos(settings: &AssociationSettings) -> bool {
 
 fn is_root(row: &AssociationRow) -> bool {
     row.account == ROOT && row.user.is_empty()
-}
-
-fn check_limits(limits: &[Limit]) -> Result<(), Refusal> {
-    let is_bad = |limit: &&Limit| {
-        limit.kind() == LimitKind::Unspecified || (!limit.tres.is_empty() && TresName::parse(&limit.tres).is_none())
-    };
-    match limits.iter().find(is_bad) {
-        Some(limit) => Err(Refusal::new(errno::SLURM_ERROR, format!("no TRES known by type {}", limit.tres))),
-        None => Ok(()),
-    }
 }
 
 fn change_names(own: &mut Option<NameChanges>, change: &NameChanges) {

@@ -1,0 +1,7 @@
+//! `cpu+=4` and `cpu-=4` of sacctmgr.
+
+/// The sign and the resource of a relative change of a limit, which names it as `+cpu` or `-cpu`. The sign stands in front, where no
+/// older release takes it for a part of the name.
+pub fn split_sign(name: &str) -> Option<(char, &str)> {
+    ['+', '-'].into_iter().find_map(|sign| Some((sign, name.strip_prefix(sign)?)))
+}
