@@ -61,6 +61,7 @@ fn used_by_steps(job: &Job) -> BTreeMap<u32, (u32, u64)> {
 fn detail(nodes: &Nodes, share: &NodeAllocation, (used_cores, used_mem_mib): (u32, u64)) -> NodeDetail {
     let total = nodes.get(&share.node).map(|node| node.total());
     let per_core = total.map_or(1, |total| total.cpus_per_core());
+    let has_implied_type = nodes.get(&share.node).is_some_and(|node| node.line.shard_type.is_some());
     let cores = BitSet::from_bytes(&share.cores);
     let cpus: Vec<u32> = cores.iter().flat_map(|core| core * per_core..(core + 1) * per_core).collect();
     NodeDetail {
@@ -70,7 +71,7 @@ fn detail(nodes: &Nodes, share: &NodeAllocation, (used_cores, used_mem_mib): (u3
         gres: share
             .gres
             .iter()
-            .map(|gres| gres_detail(gres, total.and_then(|total| total.gres.get(&gres_kind(gres)))))
+            .map(|gres| gres_detail(gres, total.and_then(|total| total.gres.get(&gres_kind(gres))), has_implied_type))
             .collect::<Vec<_>>()
             .join(","),
         cpus: share.cpus,
@@ -83,9 +84,10 @@ fn detail(nodes: &Nodes, share: &NodeAllocation, (used_cores, used_mem_mib): (u3
     }
 }
 
-/// "gpu:a100:2(IDX:0-1)"
-fn gres_detail(gres: &GresAllocation, pool: Option<&GresFree>) -> String {
-    let kind = if gres.r#type.is_empty() { String::new() } else { format!(":{}", gres.r#type) };
+/// "gpu:a100:2(IDX:0-1)". As in Slurm, shards do not show the type that they have only from their GPUs.
+fn gres_detail(gres: &GresAllocation, pool: Option<&GresFree>, has_implied_type: bool) -> String {
+    let is_untyped = gres.r#type.is_empty() || (has_implied_type && gres.name == muster_dialect::tres::SHARD);
+    let kind = if is_untyped { String::new() } else { format!(":{}", gres.r#type) };
     if let Some(parts) = pool.and_then(|pool| super::node_gres::parts_of_gpus(pool, [gres].into_iter())) {
         return format!("{}{kind}:{}({parts})", gres.name, gres.count);
     }

@@ -202,6 +202,7 @@ features! {
     StoppedRuns = 13, "A run that ends through `scancel --signal` with TERM or KILL does not restart.";
     AllStepsKept = 13, "The history keeps the ended steps of a run beyond the newest 1,000.";
     RelativeLimits = 13, "A limit of resources can be changed with `+=` and `-=`.";
+    TypedShards = 13, "Shards without a type have that of the node's GPUs, if these have only one.";
     MessengerAddresses = 13, "`--mail-user` may have a colon.";
 }
 

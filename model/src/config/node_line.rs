@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use muster_dialect::binding::DefaultBind;
 use muster_dialect::conf::{ConfiguredState, NodeConf, NodeGres, PowerTimes};
+use muster_dialect::tres::{GPU, SHARD};
 use muster_proto::durable::GresFound;
 
 use crate::config::devices;
@@ -33,6 +34,8 @@ pub struct NodeLine {
     pub gres: Vec<NodeGres>,
     /// `Gres` as written.
     pub written_gres: Vec<NodeGres>,
+    /// The type that shards have in `gres`, although `written_gres` gives them none.
+    pub shard_type: Option<String>,
     /// `CpuBind`
     pub cpu_bind: DefaultBind,
     /// `Weight`
@@ -60,6 +63,7 @@ impl NodeLine {
     pub(crate) fn take_devices(&mut self, found: &[GresFound], counts: &BTreeMap<String, u64>) {
         let lowered = |it: &NodeGres| NodeGres {
             count: counts.get(&it.key()).map_or(it.count, |most| it.count.min(*most)),
+            kind: it.kind.clone().or_else(|| self.shard_type.clone().filter(|_| it.name == SHARD)),
             ..it.clone()
         };
         self.gres = self.written_gres.iter().map(lowered).collect();
@@ -89,6 +93,17 @@ impl NodeLine {
         })
     }
 
+    /// Gives shards without a type that of the GPUs, if these have only one.
+    pub(crate) fn type_shards(&mut self) {
+        let mut types = self.written_gres.iter().filter(|it| it.name == GPU).map(|it| &it.kind);
+        let Some(first) = types.next().filter(|first| types.all(|other| other == *first)) else { return };
+        let mut shards = self.written_gres.iter().filter(|it| it.name == SHARD);
+        if shards.next().is_some_and(|only| only.kind.is_none()) && shards.next().is_none() {
+            self.shard_type = first.clone();
+            self.take_devices(&[], &BTreeMap::new());
+        }
+    }
+
     /// Takes in which cores the system keeps. `takes_first`: the site has `spec_cores_first`.
     pub(crate) fn name_spec_cores(&mut self, conf: &NodeConf, takes_first: bool) {
         let cores = conf.named_spec_cores(takes_first);
@@ -110,6 +125,7 @@ impl NodeLine {
             features: conf.features.join(","),
             gres: conf.gres.clone(),
             written_gres: conf.gres.clone(),
+            shard_type: None,
             weight: conf.weight,
             cpu_bind: conf.cpu_bind,
             topology: conf.topology.clone(),

@@ -35,6 +35,9 @@ impl Cluster {
             let takes_first = self.config().is_some_and(|it| it.conf.has_word(&SPEC_CORES_FIRST));
             line.name_spec_cores(conf, takes_first);
         }
+        if self.has(Feature::TypedShards) {
+            line.type_shards();
+        }
         line
     }
 

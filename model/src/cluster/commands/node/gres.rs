@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use muster_dialect::conf::NodeGres;
 use muster_dialect::errno;
-use muster_dialect::tres::GresRequest;
+use muster_dialect::tres::{GresRequest, SHARD};
 
 use crate::cluster::command_result::Refusal;
 use crate::cluster::tables::node::Node;
@@ -12,7 +12,9 @@ use crate::cluster::tables::node::Node;
 /// The counts of `list` that are below those of the node's line. Running jobs keep their devices.
 pub(super) fn lowered_counts(node: &Node, list: &str) -> Result<BTreeMap<String, u64>, Refusal> {
     let wanted = GresRequest::parse_list(list).map_err(|_| errno::ESLURM_INVALID_GRES)?;
-    let is_same = |item: &GresRequest, gres: &NodeGres| item.name == gres.name && item.kind == gres.kind;
+    let is_shown = |item: &GresRequest| item.name == SHARD && item.kind.is_some() && item.kind == node.line.shard_type;
+    let is_same =
+        |item: &GresRequest, gres: &NodeGres| item.name == gres.name && (item.kind == gres.kind || is_shown(item));
     if !wanted.iter().all(|item| node.line.written_gres.iter().any(|gres| is_same(item, gres))) {
         return Err(errno::ESLURM_INVALID_GRES.into());
     }

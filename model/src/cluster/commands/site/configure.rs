@@ -132,7 +132,7 @@ impl Cluster {
             self.rebuild_partitions();
             self.events.push(Event::ScheduleAgain);
         }
-        if !Feature::CpuSpecList.is_in(now) && Feature::CpuSpecList.is_in(level) {
+        if [Feature::CpuSpecList, Feature::TypedShards].iter().any(|it| !it.is_in(now) && it.is_in(level)) {
             self.give_nodes_their_lines();
         }
         if self.has_extra_constraints() || self.has(Feature::AwaitedDevices) {
