@@ -52,6 +52,9 @@ pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> Strin
         (RefusalCode::ScriptNotKept, []) => {
             "the job ended while it waited, and its script was not kept: submit it again".to_owned()
         }
+        (RefusalCode::PartOfCancelledArray, []) => {
+            "tasks that were cancelled while they waited are requeued together: name the whole array".to_owned()
+        }
         (RefusalCode::JobOfSlurm, [id]) => format!(
             "job {id} belongs to Slurm, and Muster cannot wait for it. Submit this job to Slurm too, or when {id} has ended, \
              without the dependency"

@@ -52,7 +52,12 @@ pub(crate) async fn history(
         (&member.local.replica, |why: ReadError| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()));
     let rows = |table, from: &[u8], to: &[u8], limit| replica.rows(table, from, Some(to), limit).map_err(failed);
     let row = |key: &[u8]| replica.row(Table::History, key).map_err(failed);
+    let mut last_runs: BTreeMap<u64, u32> = BTreeMap::new();
     past_runs(rows, row, visibility, request, |job, bytes| {
+        if job.row.array_sluid == job.sluid() && job.row.restarts != 0 {
+            let last = last_runs.entry(job.sluid()).or_default();
+            *last = job.run().max(*last);
+        }
         if wanted(&job) {
             memory.take(bytes)?;
             // The association may have been deleted since the run ended.
@@ -62,6 +67,12 @@ pub(crate) async fn history(
         Ok(())
     })
     .await?;
+    // The record of a cancelled array had other tasks before its requeue, so a filter may take only its earlier run.
+    let has_later_run = |job: &Job| {
+        let living = member.local.read(|cluster| cluster.jobs.get(job.sluid()).map(|it| it.run()));
+        living.max(last_runs.get(&job.sluid()).copied()) > Some(job.run())
+    };
+    found.retain(|_, job| request.duplicates || !job.is_array() || !has_later_run(job));
     let jobs: Vec<Job> = if request.duplicates { found.into_values().collect() } else { newest_of_each(found) };
     let mut jobs = with_steps(member, jobs, request, memory).await?;
     jobs.sort_by_key(|(job, _)| (job.row.submit_ms, job.row.job_id, job.row.array_task));

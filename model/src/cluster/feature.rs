@@ -203,6 +203,7 @@ features! {
     AllStepsKept = 13, "The history keeps the ended steps of a run beyond the newest 1,000.";
     RelativeLimits = 13, "A limit of resources can be changed with `+=` and `-=`.";
     TypedShards = 13, "Shards without a type have that of the node's GPUs, if these have only one.";
+    RequeuedArrays = 13, "The tasks of an array that were cancelled while they waited can be requeued together.";
     MessengerAddresses = 13, "`--mail-user` may have a colon.";
 }
 

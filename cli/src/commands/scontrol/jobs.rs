@@ -22,10 +22,13 @@ impl Control {
     /// As in Slurm, the lines of submit filters are printed as errors, also if the change succeeds.
     pub(super) async fn change_job(&self, reach: &crate::connect::Reach, body: request::Body) -> Result<(), Refusal> {
         let is_update = matches!(body, request::Body::UpdateJob(_));
+        let is_requeue = matches!(body, request::Body::RequeueJob(_));
         let done = change(reach, body).await.inspect_err(|refusal| {
             self.reporter.error(&refusal.filter.message);
-            // Slurm's text alone does not say why a job has no script.
-            if refusal.error == errno::ESLURM_JOB_SCRIPT_MISSING {
+            // Slurm's text alone does not say why a job has no script, or cannot be requeued.
+            if refusal.error == errno::ESLURM_JOB_SCRIPT_MISSING
+                || (is_requeue && refusal.error == errno::ESLURM_NOT_SUPPORTED)
+            {
                 refusal.before.iter().for_each(|line| self.reporter.error(line));
             }
         })?;

@@ -216,8 +216,9 @@ impl Cluster {
 
     /// Whether a job that has ended while it waited keeps its script and environment for `scontrol requeue`.
     pub(crate) fn keeps_blobs_for_requeue(&self, job: &Job) -> bool {
-        // Waiting tasks of an array share a record, and a crontab submits its own jobs.
-        let can_come_back = !job.is_array() && !job.spec().cron;
+        // An array has only one record whose tasks wait, and a crontab submits its own jobs.
+        let is_own_record = self.has(Feature::RequeuedArrays) && job.row.array_sluid == job.sluid();
+        let can_come_back = (!job.is_array() || is_own_record) && !job.spec().cron;
         let stored = self.blobs.stored_by(job.spec().identity.uid).bytes;
         self.has(Feature::CancelledKeepScripts) && can_come_back && stored <= self.stored_bytes_max() / ROOM_PARTS
     }

@@ -12,6 +12,7 @@ use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
+use crate::resources::array;
 
 impl Cluster {
     pub(crate) fn requeue_job(&mut self, origin: &Origin, command: &RequeueJob) -> CommandResult {
@@ -30,10 +31,14 @@ impl Cluster {
             return Err(errno::ESLURM_ALREADY_DONE.into());
         }
         let mut result = Ok(());
-        for (sluid, _) in found.records {
+        for (sluid, some_tasks) in found.records {
             let Some(job) = self.jobs.get(sluid).filter(|job| job.row.het_offset == 0).cloned() else { continue };
             self.jobs.components(&job).try_for_each(|component| self.check_control(origin, component))?;
-            if !command.incomplete || matches!(job.state(), JobState::Running | JobState::Suspended) {
+            let is_part = !some_tasks.is_empty() && job.state().is_finished();
+            if is_part && !command.incomplete && self.has(Feature::RequeuedArrays) {
+                let refusal = Refusal::coded(errno::ESLURM_NOT_SUPPORTED, RefusalCode::PartOfCancelledArray, [""; 0]);
+                result = result.and(Err(refusal));
+            } else if !command.incomplete || matches!(job.state(), JobState::Running | JobState::Suspended) {
                 result = result.and(self.requeue_one(origin, command, &job));
             }
         }
@@ -73,7 +78,9 @@ impl Cluster {
                     self.check_dependency_room(job.spec())?;
                     self.check_circle(job, None, job.spec())?;
                 }
-                self.check_account_limits(job.spec(), job.row.het_size.max(1).into(), &[])
+                let jobs =
+                    if job.is_array() { array::count(&job.row.pending_tasks) } else { job.row.het_size.max(1).into() };
+                self.check_account_limits(job.spec(), jobs, &[])
             }
         }
     }
