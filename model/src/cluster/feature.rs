@@ -204,6 +204,7 @@ features! {
     RelativeLimits = 13, "A limit of resources can be changed with `+=` and `-=`.";
     TypedShards = 13, "Shards without a type have that of the node's GPUs, if these have only one.";
     RequeuedArrays = 13, "The tasks of an array that were cancelled while they waited can be requeued together.";
+    MinimumOfRanges = 13, "`MinTRESPerJob` counts the largest size of a job with a range of nodes.";
     MessengerAddresses = 13, "`--mail-user` may have a colon.";
 }
 

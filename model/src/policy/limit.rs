@@ -32,6 +32,8 @@ pub struct Demand {
     pub may_be_more: bool,
     /// The most that the job may get with whole nodes. This counts for limits of the least.
     pub of_whole_nodes: Option<Tres>,
+    /// The same with the most nodes of its range.
+    pub of_most_nodes: Option<Tres>,
 }
 
 impl Demand {
@@ -55,6 +57,7 @@ impl Demand {
             time_limit_s: time_limit_s(class, &partition.rules).into(),
             may_be_more: false,
             of_whole_nodes: None,
+            of_most_nodes: None,
         }
     }
 
@@ -71,6 +74,21 @@ impl Demand {
         }
         if takes_whole_nodes(&class.request, &partition.rules, inventory.select) {
             least.of_whole_nodes = Some(Self::largest_node(partition, inventory).times(least.tres.nodes));
+        }
+        least
+    }
+
+    /// [`Demand::least_granted`] for a job whose size is still open.
+    pub fn of_range(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
+        let mut least = Self::least_granted(class, partition, inventory);
+        let most_nodes = class.request.max_nodes.min(u32::try_from(partition.positions.len()).unwrap_or(u32::MAX));
+        if most_nodes > class.request.min_nodes {
+            let mut widest = class.clone();
+            widest.request.min_nodes = most_nodes;
+            let most = Self::least_granted(&widest, partition, inventory);
+            let mut tres = most.tres;
+            most.of_whole_nodes.iter().for_each(|whole| tres.raise_to(whole));
+            least.of_most_nodes = Some(tres);
         }
         least
     }
@@ -116,7 +134,7 @@ impl Demand {
         allocation.nodes.iter().for_each(|part| on_node.raise_to(&Tres::from(part)));
         let nodes = Some(allocation.nodes.iter().map(|part| part.node).collect());
         let time_limit_s = time_limit_s(class, &partition.rules).into();
-        Self { tres, on_node, nodes, time_limit_s, may_be_more: false, of_whole_nodes: None }
+        Self { tres, on_node, nodes, time_limit_s, may_be_more: false, of_whole_nodes: None, of_most_nodes: None }
     }
 }
 
@@ -201,6 +219,13 @@ impl<'a> LimitCheck<'a> {
         self.below_threshold(owner).or_else(|| self.first_exceeded(&limits, owner, job))
     }
 
+    /// Whether the job takes less than `MinTRESPerJob`.
+    pub fn is_too_small(&self, owner: &Owner, job: &Demand) -> bool {
+        let mut limits = self.in_force(owner, QOS_STEPS, ASSOCIATION_STEPS);
+        limits.retain(|it| it.kind == Kind::MinTresPerJob);
+        self.first_exceeded(&limits, owner, job).is_some()
+    }
+
     /// `DenyOnLimit`: whether the job could start if no other one had ever run. Limits of the number of jobs only make it
     /// wait, also if they are 0.
     pub fn may_ever_start(&self, owner: &Owner, job: &Demand) -> Result<(), Denial> {
@@ -271,7 +296,10 @@ impl<'a> LimitCheck<'a> {
         let running_seconds = || load.remaining(self.now_s).amount(name);
         match kind {
             Kind::MaxTresPerJob => (0, own),
-            Kind::MinTresPerJob => (0, own.max(job.of_whole_nodes.as_ref().map_or(0, |most| most.amount(name)))),
+            Kind::MinTresPerJob => {
+                let possible = job.of_whole_nodes.iter().chain(&job.of_most_nodes);
+                (0, possible.map(|most| most.amount(name)).fold(own, u64::max))
+            }
             Kind::MaxTresPerNode => (0, job.on_node.amount(name)),
             Kind::MaxTresMinsPerJob => (0, own_seconds),
             Kind::GrpTresRunMins | Kind::MaxTresRunMinsPerUser | Kind::MaxTresRunMinsPerAccount => {

@@ -132,6 +132,29 @@ impl AccountLimits {
             || self.rules.accounting.qos.get(&class.qos).is_some_and(|qos| qos.has(QosFlag::NoReserve))
     }
 
+    pub(super) fn has_same_accounting(&self, rules: &AccountRules) -> bool {
+        Arc::ptr_eq(&self.rules.accounting, &rules.accounting)
+    }
+
+    /// A job with a range of nodes needs so many that it meets `MinTRESPerJob`. Its start is then planned for that size.
+    pub(super) fn widened(&self, mut job: Prepared, partition: &InventoryPartition, now_ms: u64) -> Prepared {
+        if !self.are_enforced() || job.class.request.max_nodes <= job.request.min_nodes {
+            return job;
+        }
+        let (check, owner) = (self.check(now_ms), Owner::of(&job.class, &partition.rules.name));
+        let is_too_small = |nodes: &u32| {
+            let mut class = (*job.class).clone();
+            class.request.min_nodes = *nodes;
+            check.is_too_small(&owner, &Demand::least_granted(&class, partition, check.inventory))
+        };
+        let sizes: Vec<u32> = (job.request.min_nodes..=job.request.max_nodes).take(partition.positions.len()).collect();
+        if let Some(least) = sizes.get(sizes.partition_point(is_too_small)) {
+            job.request.min_nodes = *least;
+            job.request.want_nodes = job.request.want_nodes.max(*least);
+        }
+        job
+    }
+
     /// A job with a range of nodes (`-N1-4`) wants no more than its limits allow. `None`: they allow all.
     pub(super) fn narrowed(&self, job: &Prepared, partition: &InventoryPartition, now_ms: u64) -> Option<Prepared> {
         let (least, wanted) = (job.request.min_nodes, job.request.want_nodes);
@@ -145,7 +168,10 @@ impl AccountLimits {
             // Nodes that the group does not have yet.
             let nodes = Some((u32::MAX - nodes..u32::MAX).collect());
             check
-                .exceeded(&owner, &Demand { nodes, ..Demand::least_granted(&class, partition, check.inventory) })
+                .exceeded(
+                    &owner,
+                    &Demand { nodes, may_be_more: true, ..Demand::least_granted(&class, partition, check.inventory) },
+                )
                 .is_none()
         };
         let more: Vec<u32> = (least + 1..=wanted).take(partition.positions.len()).collect();
@@ -197,7 +223,7 @@ impl AccountLimits {
             return Ok(());
         }
         let owner = Owner::of(class, &partition.rules.name);
-        self.check(now_ms).may_start(&owner, &Demand::least_granted(class, partition, inventory))
+        self.check(now_ms).may_start(&owner, &Demand::of_range(class, partition, inventory))
     }
 
     /// Takes back the last `count` starts.

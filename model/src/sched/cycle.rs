@@ -324,7 +324,10 @@ impl Cycle<'_> {
     fn prepare(&self, turn: Turn, partition: &InventoryPartition) -> Result<Arc<Prepared>, Denial> {
         match self.plans.get(&(turn.class, turn.place.number)) {
             Some(known) => Ok(known.prepared.clone()),
-            None => Prepared::new(self.pool, &turn.queue.class, &turn.place.scope, partition).map(Arc::new),
+            None => {
+                let prepared = Prepared::new(self.pool, &turn.queue.class, &turn.place.scope, partition)?;
+                Ok(Arc::new(self.accounts.widened(prepared, partition, self.now_ms)))
+            }
         }
     }
 

@@ -288,6 +288,10 @@ impl Standing {
         let watts_before = self.pool.watts.forget_starts();
         (self.now_ms, self.read) = (update.now_ms, update.mark);
         self.pool.now = seconds(update.now_ms);
+        if !self.accounts.has_same_accounting(&update.accounts) {
+            // `MinTRESPerJob` is a part of the size that was planned for.
+            self.class_plans.clear();
+        }
         self.opened |= self.accounts.follow(update.accounts);
         self.put_reservations(update.reservations);
         self.put_paused(update.paused);

@@ -102,7 +102,7 @@ impl Standing {
 
     pub(super) fn exceeded(&self, class: &JobClass, partition: &str) -> Option<Exceeded> {
         let inventory = &self.pool.inventory;
-        let least = Taken::least_granted(class, inventory.partitions.get(partition)?, inventory);
+        let least = Taken::of_range(class, inventory.partitions.get(partition)?, inventory);
         self.accounts.exceeded(&Owner::of(class, partition), &least, self.now_ms)
     }
 

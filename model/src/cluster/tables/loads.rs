@@ -60,8 +60,13 @@ impl Cluster {
     /// The limit of their association or QOS because of which jobs of the class wait. `None`: no limit keeps them.
     pub fn limit_reason(&self, class: &JobClass) -> Option<Reason> {
         let check = self.limit_check();
-        let least =
-            if self.has(Feature::WholeNodeMemory) { Demand::least_granted } else { Demand::least_with_granted_cpus };
+        let least = if self.has(Feature::MinimumOfRanges) {
+            Demand::of_range
+        } else if self.has(Feature::WholeNodeMemory) {
+            Demand::least_granted
+        } else {
+            Demand::least_with_granted_cpus
+        };
         let denial = |name: &String| {
             let mut demand = least(class, check.inventory.partitions.get(name)?, check.inventory);
             if !self.has(Feature::MinimumOfWholeNodes) {
