@@ -106,6 +106,7 @@ StateSaveLocation=$DIR/state
 SlurmdSpoolDir=$DIR/spool/%n
 SlurmdPidFile=$DIR/run/%n.self.pid
 SlurmdParameters=config_overrides
+$(grep -qs ^ScronParameters= "$DIR/etc/$1.conf" || echo ScronParameters=enable)
 Include $1.conf
 CONF
   if uses_tls; then CLIENTS_USE=tls tls_lines >>"$SLURM_CONF"; fi

@@ -20,7 +20,12 @@ as alice scrontab -r
 expect "" "$(squeue -h -u alice)" "-r cancels what has not begun"
 
 # With explicit_scancel, scancel ends the job of an entry only with --cron. It still ends the other jobs.
+sed -i /^ScronParameters=/d "$SLURM_CONF"
+must scontrol reconfigure
+run as alice scrontab tab
+expect_match "1 .*scrontab is disabled on this cluster.*" "$RC $ERR"
 echo ScronParameters=enable,explicit_scancel >>"$SLURM_CONF"
+must scontrol reconfigure
 must as alice scrontab tab
 entry=$(squeue -h -n nightly -o %i)
 for selection in "$entry" --me; do

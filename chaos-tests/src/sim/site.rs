@@ -246,7 +246,7 @@ impl Shape {
         format!(
             "PrologSlurmctld={PROLOG}\nEpilogSlurmctld={EPILOG}\nSuspendProgram={SUSPEND}\nResumeProgram={RESUME}\n\
              JobCompType=jobcomp/script\nJobCompLoc={FEED}\nJobSubmitPlugins=lua\nSlurmctldParameters=muster_lua_seconds=1\n\
-             BurstBufferType=burst_buffer/lua\n\
+             BurstBufferType=burst_buffer/lua\nScronParameters=enable\n\
              MaxNodeCount=1000\nNodeSet=outside Feature=external\nPartitionName=external Nodes=outside\n\
              SuspendTime=1\nSuspendTimeout=2\nResumeTimeout=10\nSuspendExcNodes=n[1-{}]\n\
              AccountingStorageType=accounting_storage/slurmdbd\n",

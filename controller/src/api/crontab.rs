@@ -1,7 +1,9 @@
 //! Requests of `scrontab`.
 
+use muster_dialect::conf::parameters::SCRON_ENABLE;
 use muster_dialect::cron::ENTRIES_MAX;
 use muster_dialect::errno;
+use muster_model::cluster::{Cluster, Feature};
 use muster_proto::durable::{CronJob, PutCrontab, command};
 use muster_proto::wire::Script;
 
@@ -17,6 +19,10 @@ impl Call<'_> {
         self.require_leader()?;
         if !self.caller.may_act_for(request.user) {
             return Err(Refusal::denied());
+        }
+        if !request.text.is_empty() && !self.member.local.read(takes_crontabs) {
+            let why = "scrontab is disabled on this cluster: slurm.conf lacks ScronParameters=enable";
+            return Err(Refusal::with(errno::ESLURM_NOT_SUPPORTED, why));
         }
         if request.jobs.len() > ENTRIES_MAX {
             return Err(Refusal::slurm(errno::ESLURM_PATHNAME_TOO_LONG));
@@ -60,4 +66,10 @@ impl Call<'_> {
         job.job = Some(self.store(admitted).await?);
         Ok(())
     }
+}
+
+/// A cluster that was founded before this rule keeps its crontabs.
+fn takes_crontabs(cluster: &Cluster) -> bool {
+    !Feature::CrontabsOnRequest.is_in(cluster.meta().founded_level)
+        || cluster.config().is_some_and(|it| it.conf.has_word(&SCRON_ENABLE))
 }

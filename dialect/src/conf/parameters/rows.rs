@@ -108,7 +108,7 @@ rows! {
     SPEC_CORES_FIRST: word("SchedulerParameters", "spec_cores_first", Flag, "", "`CoreSpecCount` keeps the first cores of the sockets for the system, and not the last ones of the node.").since_level(12),
     SOFT_TIME_MIN: word("SchedulerParameters", "time_min_as_soft_limit", Flag, "", "A job is planned with its `--time-min`, and may run for its whole `--time`.").since_release(12),
     _: word("SchedulerParameters", "whole_hetjob", Flag, "", "The id of any component stands for the whole heterogeneous job."),
-    _: word("ScronParameters", "enable", Flag, "", "`scrontab` always works, also without this option."),
+    SCRON_ENABLE: word("ScronParameters", "enable", Flag, "", "Users may install crontabs. A cluster that was founded below feature level 13 does not need this option."),
     _: word("ScronParameters", "explicit_scancel", Flag, "", "`scancel` ends the job of a crontab only with `--cron`.").since_release(12),
     USER_TRIGGERS: word("SlurmctldParameters", "allow_user_triggers", Flag, "", "All users may set triggers, if the controllers run as root. The program runs as the user who has set it.").since_level(12),
     _: word("SlurmctldParameters", "cloud_dns", Flag, "", "Cloud nodes are reached by their names, and never at the address from which they register."),

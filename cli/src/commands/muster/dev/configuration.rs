@@ -68,6 +68,7 @@ StateSaveLocation={dir}/state
 SlurmdSpoolDir={dir}/spool/%n
 SlurmdPidFile={dir}/run/%n.pid
 SlurmdParameters=config_overrides
+ScronParameters=enable
 ProctrackType=proctrack/linuxproc
 TaskPlugin=task/none
 JobAcctGatherType=jobacct_gather/linux
