@@ -14,6 +14,7 @@ use muster_proto::wire::{Order, order};
 use prost::Message;
 use tokio::time::Instant;
 
+use super::current_groups::CurrentGroups;
 use super::order::{Draft, SharedFacts, draft};
 use super::term::Term;
 use super::wake::{Wake, WakeReason};
@@ -36,6 +37,11 @@ const _: () = assert!(
 );
 
 pub(super) async fn run(term: Term) {
+    let groups = CurrentGroups::default();
+    tokio::join!(biased; dispatch_loop(&term, &groups), groups.update_loop(&term));
+}
+
+async fn dispatch_loop(term: &Term, groups: &CurrentGroups) {
     let mut wake = Wake::new(term.member.local.replica.events(), term.controller.settings.timers.look_again);
     let mut sent: BTreeMap<u32, SentOrders> = BTreeMap::new();
     let mut nodes: BTreeSet<u32> = term.member.sessions.nodes().into_iter().collect();
@@ -48,7 +54,7 @@ pub(super) async fn run(term: Term) {
         }
         let (mut shared, mut refused) = (SharedFacts::default(), Vec::new());
         for node in nodes {
-            refused.extend(serve(&term, &mut sent, &mut shared, node));
+            refused.extend(serve(term, &mut sent, &mut shared, groups, node));
         }
         for report in refused {
             // If this controller no longer leads, its successor derives the same.
@@ -140,7 +146,13 @@ fn is_limit_of(key: &Key, keys: &BTreeSet<Key>) -> bool {
 }
 
 /// Sends the orders for `node` that are due. Returns what to record for orders that cannot be sent.
-fn serve(term: &Term, sent: &mut BTreeMap<u32, SentOrders>, shared: &mut SharedFacts, node: u32) -> Vec<command::Body> {
+fn serve(
+    term: &Term,
+    sent: &mut BTreeMap<u32, SentOrders>,
+    shared: &mut SharedFacts,
+    groups: &CurrentGroups,
+    node: u32,
+) -> Vec<command::Body> {
     let mut refused = Vec::new();
     let Some(link) = term.member.sessions.link(node) else {
         sent.remove(&node);
@@ -158,7 +170,9 @@ fn serve(term: &Term, sent: &mut BTreeMap<u32, SentOrders>, shared: &mut SharedF
         let keys: BTreeSet<Key> = all.iter().map(key).collect();
         known.orders.retain(|key, _| keys.contains(key) || is_limit_of(key, &keys));
         let due = all.iter().filter(|wanted| is_due(known.orders.get(&key(wanted)), now));
-        due.filter_map(|wanted| Some((wanted.clone(), draft(cluster, shared, node, wanted)?))).collect::<Vec<_>>()
+        let mut drafts = Vec::from_iter(due.filter_map(|it| Some((it.clone(), draft(cluster, shared, node, it)?))));
+        drafts.iter_mut().for_each(|(_, draft)| groups.put_into(draft, cluster));
+        drafts
     });
     for (wanted, draft) in drafts {
         // The order to hold contains the time limit too.

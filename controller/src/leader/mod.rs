@@ -11,6 +11,7 @@ mod buffer_call;
 mod buffers;
 mod calls;
 mod crontabs;
+mod current_groups;
 mod dispatch;
 mod duties;
 mod feed;

@@ -46,6 +46,17 @@ impl Config {
         pairs.map(|(word, value)| (word.to_ascii_lowercase(), value.to_owned())).collect()
     }
 
+    /// Whether credentials or tokens may describe their user.
+    pub fn has_client_identities(&self) -> bool {
+        let by_token = self.plugins("AuthAltParameters").iter().any(|word| word.starts_with("use_jwt_client_ids"));
+        by_token || self.uses_client_ids()
+    }
+
+    /// `GroupUpdateTime`
+    pub fn group_update_s(&self) -> u64 {
+        self.setting("GroupUpdateTime").and_then(|value| value.to_string().parse().ok()).unwrap_or(600)
+    }
+
     /// `AuthInfo=use_client_ids`, which has no effect with munge.
     pub fn uses_client_ids(&self) -> bool {
         self.auth_info.contains_key("use_client_ids") && self.accepts_key()

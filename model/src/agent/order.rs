@@ -134,7 +134,7 @@ impl Agent {
     fn on_launch(
         &mut self,
         key: AttemptKey,
-        launch: wire::LaunchStep,
+        mut launch: wire::LaunchStep,
         now: u64,
         out: &mut Vec<Action>,
     ) -> Result<(), &'static str> {
@@ -159,6 +159,12 @@ impl Agent {
             return Err("too many steps");
         }
         row.compact();
+        // The order to prepare has the groups of the job's start, and this one those of its submit.
+        let prepared = row.prepare.as_ref().and_then(|it| it.spec.as_ref()).filter(|it| !it.identity.groups.is_empty());
+        if let Some((job, prepared)) = launch.job.as_mut().zip(prepared) {
+            job.identity.groups.clone_from(&prepared.identity.groups);
+            job.identity.group_names.clone_from(&prepared.identity.group_names);
+        }
         let time_limit_s = step_limit(launch.spec.as_ref());
         let (name, place) =
             (launch.spec.as_ref().map(|spec| spec.name.clone()).unwrap_or_default(), launch.place.clone());

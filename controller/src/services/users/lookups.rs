@@ -77,6 +77,13 @@ impl<K: Clone + Debug + Ord + Send + 'static, V: Clone + Send + Sync + 'static> 
         entries.get(key)?.known.as_ref().filter(|(at, _)| at.elapsed() < KEPT).map(|(_, answer)| answer.clone())
     }
 
+    /// The next [`Lookups::find`] asks again.
+    pub(super) fn forget(&self, key: &K) {
+        if let Some(entry) = lock(&self.entries).get_mut(key) {
+            entry.known = None;
+        }
+    }
+
     /// The next [`Lookups::find`] asks again if the last answer was that there is nothing.
     pub(super) fn forget_absence(&self, key: &K) {
         if let Some(entry) = lock(&self.entries).get_mut(key) {

@@ -71,6 +71,10 @@ impl Default for NameService {
 }
 
 impl Users for NameService {
+    fn forget(&self, uid: u32) {
+        self.users.forget(&Key::Uid(uid));
+    }
+
     fn by_uid(&self, uid: u32) -> BoxFuture<'_, Answer<User>> {
         Box::pin(self.user(Key::Uid(uid)))
     }

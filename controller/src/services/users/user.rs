@@ -67,6 +67,8 @@ impl From<UsersError> for Refusal {
 pub trait Users: Send + Sync + 'static {
     /// A valid credential has described this user. Only `use_client_ids` uses that.
     fn learn(&self, _uid: u32, _user: ClientUser) {}
+    /// The next answer about this user does not come from a cache.
+    fn forget(&self, _uid: u32) {}
     /// The user of this id; `None`: there is no such user.
     fn by_uid(&self, uid: u32) -> BoxFuture<'_, Result<Option<User>, UsersError>>;
     /// The user of this login name; `None`: there is no such user.

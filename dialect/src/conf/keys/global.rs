@@ -81,7 +81,7 @@ pub(in crate::conf) const GLOBAL: &[Key] = &[
     inert("GpuFreqDef", Text, ""),
     acted("GresTypes", List, ""),
     inert("GroupUpdateForce", Number(U16), "1"),
-    inert("GroupUpdateTime", Number(U16), "600"),
+    acted("GroupUpdateTime", Number(U16), "600"),
     inert("HashPlugin", Plugin("hash", &["k12", "sha3"]), "hash/k12"),
     acted("HealthCheckInterval", Number(U16), "0"),
     acted("HealthCheckNodeState", Flags(words::HEALTH_STATES), "ANY"),

@@ -136,6 +136,11 @@ impl JobTable {
         later.filter_map(|sluid| self.rows.get(sluid))
     }
 
+    /// The users who have records, in ascending order.
+    pub fn users(&self) -> impl Iterator<Item = u32> {
+        self.index.by_user.keys().copied()
+    }
+
     /// How many records a user has.
     pub(crate) fn count_of_user(&self, user: u32) -> u64 {
         self.index.by_user.get(&user).map_or(0, |sluids| sluids.len() as u64)
