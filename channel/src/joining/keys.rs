@@ -137,7 +137,13 @@ pub(super) fn sign_controller(
     let ((cert, key), owners) = (home.pair(Role::Replica), home.owners(Role::Replica));
     let Some(identity) = &old.identity else { return Ok(false) };
     let days = days_to_cover(old, now_s, MEMBER_DAYS);
-    let renewed = authority.sign(identity, &Key::read(&key, &owners)?.public(), now_s, days)?;
+    let key = Key::read(&key, &owners)?.public();
+    // If the old one is not valid now, the clock may be wrong. The new one must then be valid at the right date too.
+    let renewed = if old.is_due(now_s, 0) {
+        authority.sign_since(identity, &key, 0, now_s, days)?
+    } else {
+        authority.sign(identity, &key, now_s, days)?
+    };
     Ok(replace_file(&cert, &renewed, 0o644, owners.last().copied())?)
 }
 
@@ -205,6 +211,18 @@ mod tests {
                 assert!(new.begins_s <= old.begins_s && new.ends_s >= old.ends_s, "{now_s}");
                 assert!(!new.is_due(now_s, RENEW_DAYS), "{now_s}");
             }
+        }
+    }
+
+    #[test]
+    fn browsers_accept_the_length_of_a_certificate_after_years_of_renewals() {
+        let (dir, founded_s) = (tempfile::tempdir().unwrap(), 20_000 * DAY_S);
+        let home = Home::at(dir.path());
+        found(&home, founded_s);
+        for renewal in 1..=25 {
+            assert!(renew_controller(&home, Addresses::new(), founded_s + renewal * 200 * DAY_S).unwrap());
+            let own = Certificate::read(&home.pair(Role::Replica).0, &home.owners(Role::Replica)).unwrap();
+            assert!(own.ends_s - own.begins_s <= 825 * DAY_S, "renewal {renewal}");
         }
     }
 

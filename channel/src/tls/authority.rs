@@ -24,6 +24,8 @@ pub const AUTHORITY_DAYS: u64 = 3650;
 pub const MEMBER_DAYS: u64 = 365;
 /// Certificates begin a little early: clocks differ.
 const EARLY_S: u64 = 3600;
+/// A controller's certificate begins at most so many days before it is made. Apple's browsers refuse one of more than 825 days.
+const BACKDATED_DAYS_MAX: u64 = 400;
 /// An uncompressed point of P-256 has this length and this first byte.
 const POINT: (usize, u8) = (65, 4);
 
@@ -199,6 +201,19 @@ impl Authority {
     /// # Errors
     /// See [`IssueError`].
     pub fn sign(&self, identity: &Identity, key: &PublicKey, now_s: u64, days: u64) -> Result<String, IssueError> {
+        let since_s = if identity.role == Role::Replica { now_s.saturating_sub(BACKDATED_DAYS_MAX * DAY_S) } else { 0 };
+        self.sign_since(identity, key, since_s, now_s, days)
+    }
+
+    /// The same for a certificate that begins with this authority, but not before `since_s`.
+    pub(crate) fn sign_since(
+        &self,
+        identity: &Identity,
+        key: &PublicKey,
+        since_s: u64,
+        now_s: u64,
+        days: u64,
+    ) -> Result<String, IssueError> {
         let mut params = CertificateParams::default();
         params.distinguished_name.push(DnType::CommonName, identity.name.clone());
         params.subject_alt_names = vec![SanType::URI(identity.to_string().as_str().try_into()?)];
@@ -215,11 +230,11 @@ impl Authority {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
         let ends_s = (now_s + days * DAY_S).min(self.own.ends_s);
-        set_validity(&mut params, self.begins_s(now_s), ends_s);
+        set_validity(&mut params, self.begins_s(now_s).max(since_s), ends_s);
         Ok(params.signed_by(key, &self.issuer)?.pem() + &self.cross_certificates(ends_s))
     }
 
-    /// All certificates begin with their authority. So one that is made while the clock is ahead is valid at the right date too.
+    /// Certificates begin with their authority. So one that is made while the clock is ahead is valid at the right date too.
     fn begins_s(&self, now_s: u64) -> u64 {
         self.own.begins_s.min(now_s.saturating_sub(EARLY_S))
     }
