@@ -45,7 +45,9 @@ impl Parsed {
             faults.push(fault(root, why));
         }
         if let Err(why) = config.check_topologies() {
-            faults.push(fault(config.extension(&TOPOLOGY_YAML).map_or(root, |file| &file.path), why));
+            let file = config.extension(&TOPOLOGY_YAML);
+            let (line, column) = file.and_then(|it| super::topology_yaml::place_of_fault(&it.text)).unwrap_or_default();
+            faults.push(Diagnostic { line, column, ..fault(file.map_or(root, |file| &file.path), why) });
         }
         faults
     }

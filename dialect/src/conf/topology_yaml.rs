@@ -105,6 +105,14 @@ pub(super) fn parse(text: &str) -> Result<TopologyFile, String> {
     }
 }
 
+/// The line and the column of the fault that [`parse`] reports. `None`: it has no single place.
+pub(super) fn place_of_fault(text: &str) -> Option<(u32, u32)> {
+    let text = text.trim_start_matches('\u{feff}');
+    let why = serde_saphyr::from_str::<Option<Vec<Entry>>>(text).err().filter(|_| converted(text).is_none())?;
+    let place = why.location()?;
+    Some((place.line().try_into().ok()?, place.column().try_into().ok()?))
+}
+
 /// `None`: no conversion gives the text the strict form.
 fn converted(text: &str) -> Option<Result<TopologyFile, String>> {
     let mut file = crate::loose::Loose::parse(text)?;
