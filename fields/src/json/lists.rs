@@ -203,6 +203,7 @@ mod tests {
     fn older_versions_have_their_own_words_and_types() {
         let mut job = Job::default();
         (job.row.job_id, job.spec.exec.work_dir, job.spec.exec.std_out) = (7, "/w".into(), "%j.txt".into());
+        job.spec.submit_line = "sbatch -o %j.txt job.sh".into();
         (job.info.nodes, job.info.select_type) = ("n1".into(), "CR_CORE_MEMORY".into());
         job.spec.set_kind(muster_proto::durable::JobKind::Batch);
         job.spec.request.set_sharing(muster_proto::durable::Sharing::Exclusive);

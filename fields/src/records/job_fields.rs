@@ -328,9 +328,9 @@ const JOB: &[Field<Job>] = &[
         .json("start_time", Set),
     letter('T', "State", "STATE", |j| Value::Text(j.status().long().into())).usual(),
     letter('t', "StateCompact", "ST", |j| Value::Text(j.status().compact().into())).usual(),
-    name("StdErr", "STDERR", |j| j.file(Stream::Err)).or("(null)").json("standard_error", Text).since(43),
-    name("StdIn", "STDIN", |j| j.file(Stream::In)).lua_text(&["std_in"]).json("standard_input", Text).since(43),
-    name("StdOut", "STDOUT", |j| j.file(Stream::Out)).lua_text(&["std_out"]).json("standard_output", Text).since(43),
+    name("StdErr", "STDERR", |j| j.file(Stream::Err)).or("(null)"),
+    name("StdIn", "STDIN", |j| j.file(Stream::In)).lua_text(&["std_in"]),
+    name("StdOut", "STDOUT", |j| j.file(Stream::Out)).lua_text(&["std_out"]),
     letter('V', "SubmitTime", "SUBMIT_TIME", |j| time(j.row.submit_ms))
         .lua_number(&["submit_time"])
         .usual()

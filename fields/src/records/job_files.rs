@@ -19,6 +19,16 @@ impl Job {
         if self.expands_patterns { self.expanded_file(stream) } else { self.file_pattern(stream) }
     }
 
+    /// As it was submitted. The commands make a name absolute, and the REST API, whose jobs have no submit line, does not.
+    pub(super) fn submitted_file(&self, stream: Stream) -> Value<'_> {
+        match self.given_and_default(stream) {
+            (given, _) if !given.is_empty() && self.spec.submit_line.is_empty() && !self.expands_patterns => {
+                text(given)
+            }
+            _ => self.file(stream),
+        }
+    }
+
     /// A name that the user gave is made absolute.
     pub(super) fn file_pattern(&self, stream: Stream) -> Value<'_> {
         match self.given_and_default(stream) {
