@@ -2,10 +2,11 @@
 //!
 //! The files do not show whether a user relies on them, so they do not stop `muster adopt`.
 
-use muster_dialect::conf::{Config, extensions};
+use muster_dialect::conf::{Config, SchedulerType, extensions};
 
 const OF_EVERY_SITE: &str = "Programs that are linked with libslurm do not work, SIGHUP activates no file, sacct has no line \
-    RESIZING, and scancel -p also finds jobs that wait in several partitions. \
+    RESIZING, and scancel -p also finds jobs that wait in several partitions. The job of a lost node runs again only \
+    after proof that it has ended, and a reinstalled node needs \"muster node confirm-dead\". \
     docs/reference/compatibility.md begins with all such differences.";
 
 /// Returns a sentence for each difference.
@@ -20,6 +21,14 @@ pub(super) fn of(config: &Config) -> Vec<String> {
         (has("GresTypes", "gpu"), "The use of GPUs is measured for each device, and not for each process."),
         (is_on("AcctGatherEnergyType"), "A job is charged its share of a node's energy, and not all of it."),
         (config.accounting_enforce.limits, "--time-min shortens a job to what the limits of its QOS allow."),
+        (
+            config.scheduler_type == SchedulerType::Backfill,
+            "Among jobs of equal priority that have waited about as long, backfill takes the smallest first.",
+        ),
+        (
+            has("JobSubmitPlugins", "lua"),
+            "job_submit.lua runs in Lua 5.4, so the C modules that it loads must be built for that version.",
+        ),
         (may_have_blocks, "With --spread-segments, a segment above the base size gets a larger block of its own."),
         (
             takes_cores_away && config.has_several_sharing_partitions(),
@@ -37,7 +46,10 @@ mod tests {
     use super::*;
 
     fn sentences(lines: &str) -> Vec<String> {
-        let files = [("c".to_owned(), format!("ClusterName=c\nSlurmctldHost=a\nNodeName=n1\n{lines}\n"))];
+        let files = [(
+            "c".to_owned(),
+            format!("ClusterName=c\nSlurmctldHost=a\nNodeName=n1\nSchedulerType=sched/builtin\n{lines}\n"),
+        )];
         of(&parse(&Stored(&files), "c").config.unwrap())
     }
 
@@ -48,6 +60,7 @@ mod tests {
         for (lines, words) in [
             ("PrologFlags=X11", "ssh -X"),
             ("SwitchType=switch/nvidia_imex", "IMEX"),
+            ("JobSubmitPlugins=lua", "Lua 5.4"),
             ("GresTypes=gpu", "each device"),
             ("AcctGatherEnergyType=acct_gather_energy/rapl", "energy"),
             ("AccountingStorageEnforce=limits", "--time-min"),
