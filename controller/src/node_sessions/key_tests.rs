@@ -44,9 +44,9 @@ impl KeyTests {
         let has_sample = |round: &&mut Round| round.sample.as_ref().is_some_and(|it| it.number == test.sample);
         let Some(round) = rounds.iter_mut().find(has_sample) else { return };
         let earlier = round.verdicts.insert(node, test.verdict());
-        if earlier.is_none() && test.verdict() == KeyVerdict::Accepted {
-            round.accepted += 1;
-        }
+        // A node that has restarted tests the same sample again, perhaps with another key.
+        round.accepted += usize::from(test.verdict() == KeyVerdict::Accepted);
+        round.accepted -= usize::from(earlier == Some(KeyVerdict::Accepted));
     }
 
     /// The newest result of `node`.
@@ -120,6 +120,19 @@ mod tests {
         ] {
             assert!(outvoted(rounds).is_empty(), "{what}");
         }
+    }
+
+    #[test]
+    fn a_node_that_changes_its_verdict_votes_once() {
+        let tests = KeyTests::default();
+        let (accepted, refused) = (KeyVerdict::Accepted, KeyVerdict::OtherKey);
+        for (sample, verdicts) in [(1, [accepted, refused]), (2, [refused, refused])] {
+            tests.begin_round(Some(KeySample { number: sample, signed: None }));
+            for verdict in verdicts {
+                (0..3).for_each(|node| tests.record(node, KeyTest { sample, verdict: verdict.into() }));
+            }
+        }
+        assert!(!tests.is_outvoted(0));
     }
 
     #[test]
