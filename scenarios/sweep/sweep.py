@@ -16,6 +16,7 @@ import changes
 import common_requests
 import conditions
 import files
+import forms
 import inside
 import limits
 import logins
@@ -27,6 +28,7 @@ import sequences
 import steps
 import terminal
 import threads
+import traces
 import updates
 from site_commands import Answers, Chosen
 from verdict import Sheet, compare, judge, read, read_accepted
@@ -54,6 +56,8 @@ FAMILIES = {
     "inside": Family(inside.answers, 32),
     "logins": Family(logins.answers, 16),
     "terminal": Family(terminal.answers, 11),
+    "traces": Family(traces.answers, 16),
+    "forms": Family(forms.answers, 24),
     "updates": Family(updates.answers, 12),
     "refusals": Family(refusals.answers, 32),
     "rest": Family(rest.answers, 12),
