@@ -1,17 +1,10 @@
 #!/bin/bash
-# A job with several partitions has the priority of each one there, whichever it names first.
-# sprio(1); "Multifactor Priority Plugin": partition factor
+# squeue --priority shows a waiting job with the priority that sprio gives it in each of its partitions.
+# squeue(1)
 . "$(dirname "$0")/../lib/scenario.sh"
-start_site qos PriorityWeightAge=0
+start_site plain PriorityType=priority/multifactor PriorityWeightPartition=1000 \
+  'PartitionName=low Nodes=n1 PriorityJobFactor=1' 'PartitionName=high Nodes=n1 PriorityJobFactor=4'
 
-add_account pa
-add_user alice pa
-submit alice -N4 --exclusive
-blocker=$JOB
-await_state $blocker RUNNING
-submit alice -N4 --exclusive -p main
-earlier=$JOB
-submit alice -N4 --exclusive -p main,high
-cancel $blocker
-await 15 "RUNNING high" queued $JOB "%T %P"
-expect PENDING "$(queued $earlier)"
+await_state "$(new_job alice -p low --exclusive --wrap 'sleep 1000')" RUNNING
+j=$(new_job alice -p low,high --wrap true)
+expect "high 1000 low 250" "$(squeue -h --priority -j "$j" -o '%P %Q' | sort | xargs)"

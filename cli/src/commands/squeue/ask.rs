@@ -1,12 +1,14 @@
 //! Sends one request, and prints its listing.
 
+use std::collections::BTreeMap;
+
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
 use muster_fields::json;
 use muster_fields::records::{Job, Step};
 use muster_fields::request::target;
 use muster_fields::text::{Durations, Listing};
-use muster_proto::wire::{ListJobs, ListSteps};
+use muster_proto::wire::{ListJobs, ListPriorities, ListSteps};
 
 use super::lines::Lines;
 use super::query::{ListQuery, Records};
@@ -58,11 +60,19 @@ async fn jobs(reach: &Reach, query: &ListQuery, options: Options<'_>, listing: &
     if packed.is_empty() && query.jobs.len() == 1 && query.users.is_empty() && !query.is_only_state {
         return Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""));
     }
-    let lines = Lines { packed, query, listing, expands_patterns: options.parsed.has("expand-patterns") };
+    let priorities = if query.by_partition { priorities(reach, query).await } else { BTreeMap::new() };
+    let lines = Lines { packed, query, listing, priorities, expands_patterns: options.parsed.has("expand-patterns") };
     match query.notation {
         Some(notation) => lines.print_data(reach, notation),
         None => lines.print(&options.printer(lines.packed.now_ms, Durations::Short)),
     }
+}
+
+/// Empty if the cluster has no priorities by partition, as with `priority/basic`.
+async fn priorities(reach: &Reach, query: &ListQuery) -> BTreeMap<(u32, String), u32> {
+    let list = reach.client.priorities(ListPriorities { jobs: Vec::new(), users: query.users.clone() }).await;
+    let all = list.map(|list| list.priorities).unwrap_or_default();
+    all.into_iter().map(|it| ((it.job_id, it.partition), it.priority)).collect()
 }
 
 async fn steps(

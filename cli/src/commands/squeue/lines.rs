@@ -2,6 +2,7 @@
 //! neither jobs nor lines are kept.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use muster_fields::json;
@@ -18,6 +19,8 @@ pub(super) struct Lines<'a> {
     pub(super) query: &'a ListQuery,
     pub(super) listing: &'a Listing<Job>,
     pub(super) expands_patterns: bool,
+    /// For `--priority`: by job id and partition.
+    pub(super) priorities: BTreeMap<(u32, String), u32>,
 }
 
 impl Lines<'_> {
@@ -61,11 +64,20 @@ impl Lines<'_> {
         for at in positions {
             let job = reader.get(at)?;
             match self.query.by_partition {
-                true => job.by_partition().zip(0..).for_each(|(job, part)| add(&job, (at as u32, part))),
+                true => self.by_partition(job).zip(0..).for_each(|(job, part)| add(&job, (at as u32, part))),
                 false => add(job, (at as u32, 0)),
             }
         }
         Ok(sorted)
+    }
+
+    /// A waiting job once for each of its partitions, with the priority that it has there.
+    fn by_partition(&self, job: &Job) -> impl Iterator<Item = Job> {
+        job.by_partition().map(|mut job| {
+            let there = self.priorities.get(&(job.row.job_id, job.info.effective_partition.clone()));
+            job.row.priority = there.copied().unwrap_or(job.row.priority);
+            job
+        })
     }
 
     fn add_key(&self, key: &mut Vec<u8>, job: &Job) {
@@ -81,7 +93,7 @@ impl Lines<'_> {
     fn job<'r>(&self, reader: &'r mut JobReader<'_>, (at, part): RecordPlace) -> Option<Cow<'r, Job>> {
         let job = reader.get(at as usize).ok()?;
         if self.query.by_partition {
-            job.by_partition().nth(part.into()).map(Cow::Owned)
+            self.by_partition(job).nth(part.into()).map(Cow::Owned)
         } else {
             Some(Cow::Borrowed(job))
         }
