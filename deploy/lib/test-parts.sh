@@ -28,7 +28,13 @@ part_simulation() { rust_tests --test simulation; }
 # seeds: the simulation without its stories
 part_seeds() { rust_tests --test simulation -- --skip stories::; }
 
-# stories: only those
+# seed-sample: only the seeds of the usual faults
+part_seed_sample() { rust_tests --test simulation -- promises_hold_under_faults; }
+
+# other-seeds: those of the other kinds, and those that once found a problem
+part_other_seeds() { rust_tests --test simulation -- --skip stories:: --skip promises_hold_under_faults; }
+
+# stories: only the stories of the simulation
 part_stories() { rust_tests --test simulation -- stories::; }
 
 # demo: deploy/demo, and that its stop leaves nothing behind
