@@ -7,6 +7,7 @@ mod partition;
 mod power_exclusions;
 mod reservation;
 mod resize;
+mod signed_list;
 mod step;
 
 use muster_dialect::job_conditions::is_blank;

@@ -84,6 +84,10 @@ fn send(control: &Control, pairs: &[Pair], create: bool) -> u8 {
         let value = pair.value.clone();
         match (key.as_str(), pair.sign()) {
             ("Nodes", Some(sign)) => _ = update.keys.insert(format!("Nodes{sign}"), value),
+            ("Nodes", None) if !create && let Some(lists) = super::signed_list::split(&value) => {
+                let keys = ["Nodes+", "Nodes-"].map(str::to_owned);
+                update.keys.extend(keys.into_iter().zip(lists).filter(|(_, list)| !list.is_empty()));
+            }
             (_, Some(_)) => return unsupported(control, pair),
             ("Priority", _) => {
                 update.keys.extend(["PriorityJobFactor", "PriorityTier"].map(|key| (key.to_owned(), value.clone())))

@@ -29,7 +29,8 @@ pub(super) fn update(control: &Control, words: &[String]) -> u8 {
     if let Some(word) = words.iter().find(is_empty_name) {
         return tell(control, Wrong::Word(word.clone()), what);
     }
-    match read(words, PutReservation::default(), instant) {
+    let words: Vec<String> = words.iter().map(|word| with_operator(word).unwrap_or_else(|| word.clone())).collect();
+    match read(&words, PutReservation::default(), instant) {
         Ok(put) => match send(control, put) {
             Ok(Ok(_)) => control.print("Reservation updated.\n"),
             Ok(Err(refusal)) => {
@@ -39,6 +40,20 @@ pub(super) fn update(control: &Control, words: &[String]) -> u8 {
             Err(code) => code,
         },
         Err(wrong) => tell(control, wrong, what),
+    }
+}
+
+/// In an update, `Users=+a,+b` means `Users+=a,b`, and `Users=-a` means `Users-=a`. `None`: the word has another form.
+fn with_operator(word: &str) -> Option<String> {
+    let (key, list) = word.split_once('=')?;
+    let is_meant = |known: &str| !key.is_empty() && known.starts_with(&key.to_ascii_lowercase());
+    if !["accounts", "flags", "groups", "qos", "users"].into_iter().any(is_meant) {
+        return None;
+    }
+    match super::signed_list::split(list)? {
+        [added, removed] if removed.is_empty() => Some(format!("{key}+={added}")),
+        [added, removed] if added.is_empty() => Some(format!("{key}-={removed}")),
+        _ => None,
     }
 }
 
