@@ -10,16 +10,18 @@ from pages import text_fields
 from site_commands import Answers, Chosen, must, run
 
 # A key that takes a list, with the two items that it has at first and a third one.
-PARTITION = {"Nodes": "n1 n2 n3", "AllowAccounts": "one two three", "DenyAccounts": "one two three", "AllowGroups": "root bin daemon",
+PARTITION = {"Nodes": "n1 n2 n3", "AllowAccounts": "one two three", "DenyAccounts": "one two three", "AllowGroups": "bash dash zsh",
              "AllowQos": "normal one two", "DenyQos": "normal one two", "AllocNodes": "n1 n2 n3"}
-RESERVATION = {"Nodes": "n1 n2 n3", "Users": "root bin daemon", "Accounts": "one two three", "Groups": "root bin daemon",
+RESERVATION = {"Nodes": "n1 n2 n3", "Users": "bash dash zsh", "Accounts": "one two three", "Groups": "bash dash zsh",
                "Flags": "maint ignore_jobs flex", "QOS": "normal one two"}
 LIST_FORMS = ["={c}", "={a},{c}", "+={c}", "+={a}", "-={a}", "-={c}", "-={a},{b}", "=+{c}", "=-{a}", "=+{c},-{a}"]
+# Slurm ignores the operator for the other keys of a partition, and replaces the list. Muster refuses it.
+PLAIN_FORMS = LIST_FORMS[:2]
 # A limit is cpu=10,mem=2G at first.
 TRES_FORMS = ["=cpu=4", "=cpu=-1", "=cpu+=4", "=cpu-=4", "=cpu-=40", "=mem+=1G", "=node+=2", "=node-=2", "=cpu+=1,mem=1G", "+=cpu=4"]
 LIMITS = "cli/src/commands/sacctmgr/parse/limits.rs"
 TRES_ROW = r'^    option\("(\w+)", .*Form::Tres\)'
-ACCOUNTING = ["account one two three", "qos one two", "user bin daemon account=one,two,three"]
+ACCOUNTING = ["account one two three", "qos one two", "user dash zsh account=one,two,three"]
 
 
 class Case(NamedTuple):
@@ -43,24 +45,28 @@ def answers(is_chosen: Chosen) -> Answers:
 
 def of_scontrol() -> Iterator[Case]:
     for key, items in PARTITION.items():
-        first, changes = forms_of(key, items)
+        first, changes = forms_of(key, items, LIST_FORMS if key == "Nodes" else PLAIN_FORMS)
         create = f"scontrol create PartitionName=forms {'' if key == 'Nodes' else 'Nodes=n1'} {first}"
         for change in changes:
             yield Case(create, f"scontrol update PartitionName=forms {change}", "scontrol show partition forms",
                        "scontrol delete PartitionName=forms")
     for key, items in RESERVATION.items():
-        first, changes = forms_of(key, items)
+        first, changes = forms_of(key, items, LIST_FORMS)
         others = f"{'' if key == 'Nodes' else 'Nodes=n1'} {'' if key in ('Users', 'Accounts', 'Groups') else 'Users=root'}"
         create = f"scontrol create ReservationName=forms StartTime=2036-01-01 Duration=60 {others} {first}"
         for change in changes:
             yield Case(create, f"scontrol update ReservationName=forms {change}", "scontrol show reservation forms",
                        "scontrol delete ReservationName=forms")
+    for change in ["Accounts=-three", "Accounts-=three", "Accounts=+three"]:
+        yield Case("scontrol create ReservationName=alone StartTime=2036-01-01 Duration=60 Nodes=n1 Users=root",
+                   f"scontrol update ReservationName=alone {change}", "scontrol show reservation alone",
+                   "scontrol delete ReservationName=alone")
 
 
-def forms_of(key: str, items: str) -> tuple[str, list[str]]:
+def forms_of(key: str, items: str, forms: list[str]) -> tuple[str, list[str]]:
     """The first setting of the key, and its changes."""
     a, b, c = items.split()
-    return f"{key}={a},{b}", [key + form.format(a=a, b=b, c=c) for form in LIST_FORMS]
+    return f"{key}={a},{b}", [key + form.format(a=a, b=b, c=c) for form in forms]
 
 
 def of_sacctmgr() -> Iterator[Case]:
