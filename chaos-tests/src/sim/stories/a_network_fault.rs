@@ -24,7 +24,7 @@ pub(super) const STORY: Story = Story {
 /// two seconds of the simulation's timeout, which runs again when the first one is back.
 pub(super) const ALL_NODES: Story = Story {
     name: "all-nodes-are-silent",
-    seed: 4,
+    seed: 1,
     faults: &[
         fault(1_500, 11_000, What::CutNode(0)),
         fault(1_500, 11_000, What::CutNode(1)),
