@@ -60,7 +60,7 @@ async fn jobs(reach: &Reach, query: &ListQuery, options: Options<'_>, listing: &
     if packed.is_empty() && query.jobs.len() == 1 && query.users.is_empty() && !query.is_only_state {
         return Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""));
     }
-    let priorities = if query.by_partition { priorities(reach, query).await } else { BTreeMap::new() };
+    let priorities = if query.by_partition { priorities(reach, query).await? } else { BTreeMap::new() };
     let lines = Lines { packed, query, listing, priorities, expands_patterns: options.parsed.has("expand-patterns") };
     match query.notation {
         Some(notation) => lines.print_data(reach, notation),
@@ -69,10 +69,9 @@ async fn jobs(reach: &Reach, query: &ListQuery, options: Options<'_>, listing: &
 }
 
 /// Empty if the cluster has no priorities by partition, as with `priority/basic`.
-async fn priorities(reach: &Reach, query: &ListQuery) -> BTreeMap<(u32, String), u32> {
-    let list = reach.client.priorities(ListPriorities { jobs: Vec::new(), users: query.users.clone() }).await;
-    let all = list.map(|list| list.priorities).unwrap_or_default();
-    all.into_iter().map(|it| ((it.job_id, it.partition), it.priority)).collect()
+async fn priorities(reach: &Reach, query: &ListQuery) -> Result<BTreeMap<(u32, String), u32>, Refusal> {
+    let list = reach.client.priorities(ListPriorities { jobs: Vec::new(), users: query.users.clone() }).await?;
+    Ok(list.priorities.into_iter().map(|it| ((it.job_id, it.partition), it.priority)).collect())
 }
 
 async fn steps(
