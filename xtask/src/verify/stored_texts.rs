@@ -64,6 +64,12 @@ mod tests {
     use super::*;
 
     #[test]
+    fn each_text_of_apply_is_listed() {
+        let breaches = breaches(&super::super::root()).expect("the tree can be read");
+        assert!(breaches.is_empty(), "{}", breaches.join("\n"));
+    }
+
+    #[test]
     fn sentences_are_joined_and_those_of_panics_and_tests_are_left_out() {
         let code = "fn f() { a.expect(\"it is\"); assert!(b, \"so it is\"); c(\"word\", \"no such \\\n    rule\") }
             #[cfg(test)] fn g() { \"in a test\" }";
