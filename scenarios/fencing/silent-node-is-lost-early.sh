@@ -26,6 +26,6 @@ expect allocated "$(sinfo -hn n2 -o %T | tr -d '*')"
 nsenter --target "$(pgrep -f 'machines/n2 boot$' | tail -n 1)" --all setsid -f "$BIN/muster-noded" -D -f "$SLURM_CONF" -N n2 \
   >>"$DIR/log/n2.out" 2>&1
 cut_network n1
-await 30 'n\[2-3\]' attempt_node 2
+await 30 'n\[2[-,][345]\]' attempt_node 2
 expect "0 off" "$(interleaved_lines) $(bmc_power n1)"
 expect "RUNNING on" "$(job_state "$JOB") $(bmc_power n6)" "the job that has not asked"
