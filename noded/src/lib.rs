@@ -46,7 +46,7 @@ pub use journal::JournalStore;
 pub use mpi_server::{load_pmix, pmix_probe};
 pub use node_agent::{Noded, StartError};
 pub use session::{change_config, stored_config};
-pub use settings::{ConfigFollower, Meters, NodeLabels, Samples, Settings};
+pub use settings::{ConfigFollower, ConfigVersion, Meters, NodeLabels, Samples, Settings};
 pub use step_protocol::{FRAME_BYTES_MAX, read_frame, write_frame};
 pub use stepd::main as supervise;
 pub use supervisors::{Ending, News, SpoolWork, Steps};

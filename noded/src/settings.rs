@@ -7,10 +7,29 @@ use muster_dialect::conf::NodeKeys;
 use muster_model::agent::AgentOptions;
 use muster_model::energy::Sample;
 use muster_proto::durable::{ConfigFiles, Hardware};
-use muster_proto::wire::HostConfig;
+use muster_proto::wire::{HostConfig, Registered};
 use tokio::sync::watch;
 
 use crate::journal::JournalStore;
+
+/// A version of the cluster's configuration, as a leader hands it over.
+#[derive(Clone, Debug)]
+pub struct ConfigVersion {
+    /// Counts from 1.
+    pub number: u64,
+    /// Without secrets.
+    pub files: ConfigFiles,
+    /// Whether keys that the files do not set have Slurm's defaults. An upgraded cluster keeps those of its first release.
+    pub has_slurms_defaults: bool,
+}
+
+impl ConfigVersion {
+    /// `None` if the answer has no files.
+    pub(crate) fn of(registered: &Registered) -> Option<Self> {
+        let files = registered.config.clone()?;
+        Some(Self { number: registered.config_version, files, has_slurms_defaults: registered.has_slurms_defaults })
+    }
+}
 
 /// The part of the daemon that knows what a configuration means for this host.
 pub trait ConfigFollower: Send + Sync {
@@ -18,7 +37,7 @@ pub trait ConfigFollower: Send + Sync {
     /// the agent; `None`: the version cannot be used here, and nothing has changed.
     ///
     /// Blocks: it reads the host's own files.
-    fn apply(&self, version: u64, files: &ConfigFiles) -> Option<AgentOptions>;
+    fn apply(&self, version: &ConfigVersion) -> Option<AgentOptions>;
     /// `host:port` of every controller of the version that this node uses.
     fn controllers(&self) -> Vec<String>;
     /// The hardware of this node. Some of it may appear after the start.

@@ -17,7 +17,6 @@ expect "1 slurm.conf MCSPlugin / slurmdbd.conf PrivateData" "$RC $(rows 'NOT ENF
 expect "slurm.conf SchedulerParameters=defer / slurmdbd.conf StoragePass" "$(rows ignored)"
 expect_match "job_submit.lua the file .* / plugstack.conf gate.so / slurm.conf JobSubmitPlugins, MaxJobCount" "$(rows enforced)"
 expect_part "SchedulerParameters=defer,bf_window=60,bf_job_part_count_reserve=0" "$OUT"
-expect_part "PreemptParameters=suspend_grace_time=2" "$OUT"
 cp -r site policies
 printf '%s\n' PurgeJobAfter=90days ArchiveJobs=yes ArchiveDir=/archive ArchiveSteps=no >>policies/slurmdbd.conf
 expect_part 'DIFFERS slurmdbd.conf ArchiveDir=/archive, ArchiveJobs=yes, PurgeJobAfter=90days: add these lines' \
@@ -54,7 +53,3 @@ expect_match "1 resources.yaml .*" "$RC $(rows 'NOT ENFORCED')"
 sed -i 's/bf_window=60/&,max_switch_wait=24:00:00/' site/slurm.conf
 run muster adopt site --dry-run
 expect ignored "$(awk '/max_switch_wait/ && !/bf_job_part_count_reserve/ { print $1 }' <<<"$OUT")" "a value that is no number"
-
-sed -i /^ProctrackType=/d site/*.conf
-run muster adopt site --dry-run
-expect_part "ProctrackType=proctrack/cgroup" "$OUT"

@@ -3,7 +3,7 @@
 use muster_dialect::conf::parameters::SCRON_ENABLE;
 use muster_dialect::cron::ENTRIES_MAX;
 use muster_dialect::errno;
-use muster_model::cluster::{Cluster, Feature};
+use muster_model::cluster::Cluster;
 use muster_proto::durable::{CronJob, PutCrontab, command};
 use muster_proto::wire::Script;
 
@@ -70,6 +70,5 @@ impl Call<'_> {
 
 /// A cluster that was founded before this rule keeps its crontabs.
 fn takes_crontabs(cluster: &Cluster) -> bool {
-    !Feature::CrontabsOnRequest.is_in(cluster.meta().founded_level)
-        || cluster.config().is_some_and(|it| it.conf.has_word(&SCRON_ENABLE))
+    !cluster.has_slurms_defaults() || cluster.config().is_some_and(|it| it.conf.has_word(&SCRON_ENABLE))
 }

@@ -48,6 +48,7 @@ pub(super) fn welcome(
             witnesses: node.row.witness_sets.last().cloned(),
             may_resume: !node.row.resume_key.is_empty(),
             spread_ms: Pace::spread_ms(cluster.nodes.count(), heartbeat_ms),
+            has_slurms_defaults: cluster.has_slurms_defaults(),
         })
     })?;
     compare_configurations(member, &name, hello.conf_hash);

@@ -38,7 +38,7 @@ pub(crate) fn lease_terms(member: &ReplicaContext) -> Option<LeaseTerms> {
         Some(LeaseTerms {
             lease_s: if has_leases { conf.fence.lease_s } else { 0 },
             has_witnesses: cluster.proof_of_death() == Proof::Witness,
-            freezes: cluster.freezes_steps() && conf.uses_cgroups(),
+            freezes: cluster.freezes_steps() && cluster.has_freezers(),
             leaderless_s,
         })
     })

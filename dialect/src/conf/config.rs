@@ -287,4 +287,11 @@ impl Config {
     pub fn setting(&self, key: &str) -> Option<&Value> {
         self.settings.iter().find(|(name, _)| name.eq_ignore_ascii_case(key)).map(|(_, value)| value)
     }
+
+    /// The same as with the line `ProctrackType=proctrack/cgroup`.
+    #[must_use]
+    pub fn tracking_in_cgroups(mut self) -> Self {
+        self.settings.insert("ProctrackType", Value::Text("proctrack/cgroup".to_owned()));
+        self
+    }
 }

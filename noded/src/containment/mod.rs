@@ -39,4 +39,4 @@ pub(crate) mod security_label;
 
 pub use oom::protect_daemon;
 pub(crate) use oom::{protect_supervisor, unprotect, unprotect_task};
-pub use rules::{ConfinementRules, processors_of};
+pub use rules::{ConfinementRules, processors_of, try_cgroups};

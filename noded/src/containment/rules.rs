@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ffi::OsString;
 
-use muster_dialect::conf::parameters::DISABLE_HYDRA;
+use muster_dialect::conf::parameters::{DISABLE_HYDRA, SUSPEND_GRACE};
 use muster_dialect::conf::{Config, MpiConf, NodeConf, OciConf, Value};
 use muster_dialect::step::StepId;
 use muster_proto::durable::{NodeAllocation, StepNode};
@@ -94,7 +94,7 @@ impl ConfinementRules {
             nice_rule: NiceRule::try_from(number(config, "PropagatePrioProcess") as i32).unwrap_or_default(),
             suspend_grace_s: config
                 .preempt_parameters
-                .get("suspend_grace_time")
+                .get(SUSPEND_GRACE.name)
                 .and_then(|it| it.parse().ok())
                 .unwrap_or(0),
             signals_children: config.cgroup.settings.get("SignalChildrenProcesses") == Some(&Value::Bool(true)),
@@ -204,6 +204,14 @@ impl ConfinementRules {
         let longest = if of_site == 0 { SAMPLE_DEFAULT_S } else { of_site };
         of_user.filter(|seconds| (1..longest).contains(seconds)).unwrap_or(longest)
     }
+}
+
+/// Makes a cgroup on trial, as the configuration describes it.
+///
+/// # Errors
+/// This host cannot give steps such groups.
+pub fn try_cgroups(config: &Config, node: &NodeConf) -> std::io::Result<()> {
+    CgroupRules::of(config, node, &processors_of(config, node)).map(drop)
 }
 
 /// The hardware threads of the node, as slurm.conf describes it.

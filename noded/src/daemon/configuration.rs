@@ -19,8 +19,8 @@ use muster_noded::journal::{FileJournal, MemoryJournal};
 use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::StepSettings;
-use muster_noded::{Hooks, JournalStore, NodePlugins, Settings, devices, host};
-use muster_proto::durable::{ConfigFiles, Hardware};
+use muster_noded::{ConfigVersion, Hooks, JournalStore, NodePlugins, Settings, devices, host};
+use muster_proto::durable::Hardware;
 use muster_spank::Plugstack;
 use tokio::sync::watch;
 use tracing::warn;
@@ -28,7 +28,7 @@ use tracing::warn;
 use super::flags::Flags;
 use super::follower::is_copy;
 use super::protection::protection_of;
-use super::{dynamic, sockets};
+use super::{dynamic, slurms_defaults, sockets};
 
 /// How long srun has to attach to a step, and to come back to it, milliseconds.
 const ATTACH_WAIT_MS: u64 = 60_000;
@@ -81,7 +81,8 @@ impl Configuration {
     }
 
     /// The settings of the same daemon under a version of the cluster's configuration.
-    pub(super) fn under(&self, version: u64, files: &ConfigFiles, own: &Parsed, flags: &Flags) -> Result<Self> {
+    pub(super) fn under(&self, version: &ConfigVersion, own: &Parsed, flags: &Flags) -> Result<Self> {
+        let files = &version.files;
         let parsed = conf::on_host(&files.texts(), own);
         let (errors, warnings) = (parsed.errors(), warnings(&parsed));
         let config = parsed.config.ok_or_else(|| anyhow!("{}", errors.join("\n")))?;
@@ -93,18 +94,20 @@ impl Configuration {
             .or(flags.dynamic.then_some(&self.node))
             .ok_or_else(|| anyhow!("it has no NodeName={}", self.node.name))?
             .clone();
+        let config = if version.has_slurms_defaults { slurms_defaults::add(config, &node) } else { config };
         let newer = Self::of(config, node, warnings, &self.path, flags, self.program.clone());
         let of_version = conf::parse_globals(&conf::Stored(&files.texts()), files.root());
         let named = of_version.readable().into_iter().flat_map(Self::named_controllers);
         let other_addresses = named.map(|(_, address)| address).collect();
         // The copy of the version is in the spool, so no version can move the spool.
-        Ok(Self { version, other_addresses, spool: self.spool.clone(), hardware: self.hardware.clone(), ..newer })
+        let spool = self.spool.clone();
+        Ok(Self { version: version.number, other_addresses, spool, hardware: self.hardware.clone(), ..newer })
     }
 
     /// The settings for the start, under the stored version. That version must not keep the daemon from listening: only a
     /// running daemon learns of a newer one.
-    pub(super) fn at_start(&self, version: u64, files: &ConfigFiles, own: &Parsed, flags: &Flags) -> Result<Self> {
-        let mut stored = self.under(version, files, own, flags)?;
+    pub(super) fn at_start(&self, version: &ConfigVersion, own: &Parsed, flags: &Flags) -> Result<Self> {
+        let mut stored = self.under(version, own, flags)?;
         stored.own_protection = own.readable().map(protection_of);
         stored.other_addresses.extend(self.controllers(flags));
         let mut fallback = stored.clone();

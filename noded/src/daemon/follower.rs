@@ -15,8 +15,8 @@ use muster_model::agent::AgentOptions;
 use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::Supervisors;
-use muster_noded::{ConfigFollower, NodePlugins, stored_config};
-use muster_proto::durable::{ConfigFiles, GresFound, Hardware};
+use muster_noded::{ConfigFollower, ConfigVersion, NodePlugins, stored_config};
+use muster_proto::durable::{GresFound, Hardware};
 use muster_proto::wire::HostConfig;
 use tokio::sync::{Notify, watch};
 use tracing::{error, info, warn};
@@ -59,11 +59,12 @@ impl OwnFiles {
         let parsed = if is_copy(&own.path) { Parsed::NONE } else { parsed };
         let mut progress = Progress { conf_hash: conf_hash(&parsed), ..Progress::default() };
         progress.handed_over = stored_config(&*config_store(&spool.config())).filter(|_| !flags.clean_start);
-        if let Some((version, files)) = &progress.handed_over {
-            match own.at_start(*version, files, &parsed, flags) {
+        if let Some(handed_over) = &progress.handed_over {
+            let version = handed_over.number;
+            match own.at_start(handed_over, &parsed, flags) {
                 Ok(mut stored) => {
                     stored.warnings.extend(errors(&parsed, &stored));
-                    progress.version = *version;
+                    progress.version = version;
                     return Ok((stored, progress));
                 }
                 Err(why) => own.warnings.push(format!("the stored version {version} cannot be used: {why:#}")),
@@ -80,7 +81,7 @@ impl OwnFiles {
 #[derive(Default)]
 pub(super) struct Progress {
     /// The newest version that it knows.
-    handed_over: Option<(u64, ConfigFiles)>,
+    handed_over: Option<ConfigVersion>,
     /// The version that it uses; 0: its own files.
     version: u64,
     needs_restart: Vec<&'static str>,
@@ -124,8 +125,8 @@ impl Follower {
     ///
     /// Blocks: it reads these files.
     pub(super) fn read_again(&self) -> Option<AgentOptions> {
-        let (version, files) = self.progress().handed_over.clone()?;
-        self.apply(version, &files)
+        let version = self.progress().handed_over.clone()?;
+        self.apply(&version)
     }
 
     /// Tells when the list of plug-ins changes. This host's own files may change without a new version.
@@ -158,14 +159,15 @@ impl Follower {
 }
 
 impl ConfigFollower for Follower {
-    fn apply(&self, version: u64, files: &ConfigFiles) -> Option<AgentOptions> {
+    fn apply(&self, handed_over: &ConfigVersion) -> Option<AgentOptions> {
+        let version = handed_over.number;
         // First, because the copy may be this host's own files.
-        super::joined::update_copy(&self.started.config.cluster_name, files);
+        super::joined::update_copy(&self.started.config.cluster_name, &handed_over.files);
         let own = own_files(&self.started.path);
         // The session takes this lock too, so it is never held while a file is read.
-        self.progress().handed_over = Some((version, files.clone()));
+        self.progress().handed_over = Some(handed_over.clone());
         self.progress().conf_hash = conf_hash(&own);
-        let newer = self.started.under(version, files, &own, &self.flags);
+        let newer = self.started.under(handed_over, &own, &self.flags);
         let newer = newer
             .inspect_err(|why| error!("version {version} cannot be used here, so nothing changes: {why:#}"))
             .ok()?;
@@ -217,7 +219,7 @@ impl ConfigFollower for Follower {
         let own = own_files(&self.started.path);
         let mut progress = self.progress();
         progress.conf_hash = conf_hash(&own);
-        let version = progress.handed_over.as_ref().map(|(_, files)| files.texts()).unwrap_or_default();
+        let version = progress.handed_over.as_ref().map(|version| version.files.texts()).unwrap_or_default();
         HostConfig {
             local_files: local_files(&version, &own),
             name: self.started.node.name.clone(),

@@ -15,6 +15,7 @@ mod restart;
 mod run;
 mod sackd;
 mod slurm_steps;
+mod slurms_defaults;
 mod sockets;
 mod trials;
 

@@ -5,18 +5,17 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::{FencingToken, Registered, StoredConfig};
 use prost::Message;
 use tracing::warn;
 
 use crate::journal::JournalStore;
+use crate::settings::ConfigVersion;
 use crate::supervisors::{NewestWrite, SpoolWork};
 
-/// The version and the files of the copy in `store`. An unreadable one counts as none.
-pub fn stored_config(store: &dyn JournalStore) -> Option<(u64, ConfigFiles)> {
-    let copy = Registered::decode(&store.load().ok()?.records.first()?[..]).ok()?;
-    Some((copy.config_version, copy.config?))
+/// The copy in `store`. An unreadable one counts as none.
+pub fn stored_config(store: &dyn JournalStore) -> Option<ConfigVersion> {
+    ConfigVersion::of(&Registered::decode(&store.load().ok()?.records.first()?[..]).ok()?)
 }
 
 /// The files are in a store of one record, their version is in memory.
@@ -51,6 +50,7 @@ impl ConfigCopy {
             config_version: registered.config_version,
             config: Some(files),
             cluster: registered.cluster.clone(),
+            has_slurms_defaults: registered.has_slurms_defaults,
             ..Registered::default()
         };
         let (store, version) = (self.store.clone(), self.version.clone());
@@ -73,7 +73,7 @@ fn version_of(copy: &Registered) -> Option<StoredConfig> {
 
 #[cfg(test)]
 mod tests {
-    use muster_proto::durable::ConfigFile;
+    use muster_proto::durable::{ConfigFile, ConfigFiles};
 
     use super::*;
     use crate::journal::{FileJournal, MemoryJournal};

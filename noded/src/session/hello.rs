@@ -15,7 +15,7 @@ use tracing::warn;
 
 use super::config_changes::change_config;
 use super::config_copy::ConfigCopy;
-use crate::settings::Settings;
+use crate::settings::{ConfigVersion, Settings};
 use crate::supervisors::Steps;
 
 /// How long the session waits for a new version to be in force. No heartbeat leaves during that time.
@@ -69,10 +69,10 @@ impl Introduction {
 
     /// Takes the files out of a registration, if there are any. They are put in force on this node, and stored.
     pub(super) async fn take_config(&self, registered: &mut Registered) {
-        if let (Some(follower), Some(files)) = (self.settings.config_follower.clone(), registered.config.clone()) {
-            let version = registered.config_version;
+        if let (Some(follower), Some(newer)) = (self.settings.config_follower.clone(), ConfigVersion::of(registered)) {
+            let version = newer.number;
             let agent = self.agent.clone();
-            let changed = change_config(follower.source(), move || follower.apply(version, &files));
+            let changed = change_config(follower.source(), move || follower.apply(&newer));
             let applying = muster_channel::spawn(async move {
                 if let Some(options) = changed.await {
                     agent.lock().expect("no holder of this lock panics").set_options(options);

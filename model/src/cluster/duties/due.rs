@@ -24,7 +24,7 @@ impl Cluster {
     /// The same without jobs at their time limit that a silent node may have frozen. They get that time back when they
     /// are thawed. `is_silent` takes the index of a node.
     pub fn due_unless_frozen(&self, now_ms: u64, max: usize, mut is_silent: impl FnMut(u32) -> bool) -> Vec<u64> {
-        let freezes = self.freezes_steps() && self.config().is_some_and(|config| config.conf.uses_cgroups());
+        let freezes = self.freezes_steps() && self.has_freezers();
         let has_lease = |index: u32| self.nodes.get(index).is_some_and(|node| node.row.lease_ms != 0);
         let mut may_be_frozen = |job: &Job| {
             let mut parts = job.running_attempt().into_iter().flat_map(|attempt| &attempt.nodes);

@@ -1,6 +1,6 @@
 //! What the leader has to do for fencing. Derived from the state, so a new leader continues where the old one stopped.
 
-use muster_dialect::conf::Proof;
+use muster_dialect::conf::{Config, Proof};
 use muster_proto::durable::{FenceRow, FenceState, NodeBase, NodePhase};
 
 use crate::cluster::feature::Feature;
@@ -136,6 +136,12 @@ impl Cluster {
     /// Whether nodes that have a freezer freeze their steps at the end of their leases, instead of killing them.
     pub fn freezes_steps(&self) -> bool {
         self.has(Feature::FrozenSteps) && self.proof_of_death() == Proof::Witness
+    }
+
+    /// Whether the configuration gives nodes a freezer. One that cannot follow a mere default has none.
+    pub fn has_freezers(&self) -> bool {
+        let is_default = |conf: &Config| self.has_slurms_defaults() && conf.setting("ProctrackType").is_none();
+        self.config().is_some_and(|config| config.conf.uses_cgroups() || is_default(&config.conf))
     }
 }
 

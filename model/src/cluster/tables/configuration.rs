@@ -68,6 +68,11 @@ impl Cluster {
         feature.is_in(self.meta.feature_level)
     }
 
+    /// Whether the cluster was founded with Slurm's defaults. An upgrade changes no default of a running cluster.
+    pub fn has_slurms_defaults(&self) -> bool {
+        Feature::SlurmsDefaults.is_in(self.meta.founded_level)
+    }
+
     /// `Topology=` of the nodes that have it. `None`: the feature level allows only topology.conf.
     pub fn node_places(&self) -> Option<NodePlaces> {
         let nodes = self.nodes.iter().filter(|node| !node.row.removed);

@@ -15,8 +15,6 @@ pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
         controllers(config.slurmctld_hosts.len()),
         state_location(config),
         planned_starts(config),
-        process_tracking(config),
-        suspension(config),
         power_saving(config),
         calls_of_slurm(config, files.first().map_or("", |(root, _)| root).as_ref()),
         (!has_user).then(|| format!("SlurmUser={} does not exist on this host. Create the user.", config.slurm_user)),
@@ -71,29 +69,6 @@ fn planned_starts(config: &Config) -> Option<String> {
     Some(format!(
         "Muster's backfill protects the start of one waiting job in each partition, and Slurm's that of every job that it \
          tests. For Slurm's policy, write: SchedulerParameters={present}{WORD}=0"
-    ))
-}
-
-fn process_tracking(config: &Config) -> Option<String> {
-    if config.setting("ProctrackType").is_some() || config.uses_cgroups() {
-        return None;
-    }
-    Some(
-        "Slurm tracks the processes of jobs in cgroups by default, and Muster in the process tree. For Slurm's tracking, \
-         write: ProctrackType=proctrack/cgroup"
-            .to_owned(),
-    )
-}
-
-fn suspension(config: &Config) -> Option<String> {
-    const WORD: &str = "suspend_grace_time";
-    if config.preempt_parameters.contains_key(WORD) {
-        return None;
-    }
-    let present = config.setting("PreemptParameters").map(|words| format!("{words},")).unwrap_or_default();
-    Some(format!(
-        "Muster stops a suspended job at once, and Slurm sends it SIGTSTP 2 seconds before. For Slurm's behaviour, write: \
-         PreemptParameters={present}{WORD}=2"
     ))
 }
 

@@ -6,7 +6,8 @@ use muster_dialect::conf::{Config, SchedulerType, extensions};
 
 const OF_EVERY_SITE: &str = "Programs that are linked with libslurm do not work, SIGHUP activates no file, sacct has no line \
     RESIZING, and scancel -p also finds jobs that wait in several partitions. The job of a lost node runs again only \
-    after proof that it has ended, and a reinstalled node needs \"muster node confirm-dead\". \
+    after proof that it has ended, and a reinstalled node needs \"muster node confirm-dead\". scontrol shutdown \
+    stops no node daemons, and a node that was drained for missing hardware resumes when that is back. \
     docs/reference/compatibility.md begins with all such differences.";
 
 /// Returns a sentence for each difference.
@@ -15,8 +16,17 @@ pub(super) fn of(config: &Config) -> Vec<String> {
     let is_on = |key: &str| config.plugins(key).iter().any(|name| name != "none");
     let may_have_blocks = has("TopologyPlugin", "block") || config.extension(&extensions::TOPOLOGY_YAML).is_some();
     let takes_cores_away = is_on("PreemptType") || has("PreemptMode", "gang");
+    let scripts = &config.scripts;
     let rows = [
-        (config.scripts.prolog_flags.x11, "Adopted logins do not get the job's display. They need ssh -X."),
+        (
+            !scripts.prolog.is_empty() && !scripts.prolog_flags.alloc,
+            "The prolog runs on all nodes of a job before it starts, as with PrologFlags=Alloc.",
+        ),
+        (
+            !scripts.prolog.is_empty() || !scripts.epilog.is_empty(),
+            "A prolog or epilog that fails on many nodes for one job or user drains only a few of them.",
+        ),
+        (scripts.prolog_flags.x11, "Adopted logins do not get the job's display. They need ssh -X."),
         (has("SwitchType", "nvidia_imex"), "Adopted logins do not see the IMEX channel of their job."),
         (has("GresTypes", "gpu"), "The use of GPUs is measured for each device, and not for each process."),
         (is_on("AcctGatherEnergyType"), "A job is charged its share of a node's energy, and not all of it."),
@@ -58,6 +68,8 @@ mod tests {
         let sharing = "PartitionName=a Nodes=n1 OverSubscribe=FORCE\nPartitionName=b Nodes=n1 OverSubscribe=YES";
         assert_eq!(sentences(sharing), [OF_EVERY_SITE]);
         for (lines, words) in [
+            ("Epilog=/e", "only a few"),
+            ("Prolog=/p\nPrologFlags=Alloc", "only a few"),
             ("PrologFlags=X11", "ssh -X"),
             ("SwitchType=switch/nvidia_imex", "IMEX"),
             ("JobSubmitPlugins=lua", "Lua 5.4"),
