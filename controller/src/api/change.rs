@@ -66,7 +66,8 @@ impl Call<'_> {
     }
 
     pub(super) async fn send(&self, command: Command) -> Result<Answer, Refusal> {
-        let outcome = self.member.proposer.propose(command, self.caller.valid_until).await;
+        let outcome = self.unless_cut_off(self.member.proposer.propose(command, self.caller.valid_until)).await;
+        let outcome = outcome.ok_or_else(|| Refusal::OutcomeUnknown("this controller has lost its quorum".into()))?;
         let outcome = outcome.map_err(|why| match Refusal::from(why) {
             Refusal::Redirect(_) => self.redirect(),
             other => other,

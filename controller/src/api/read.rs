@@ -23,7 +23,15 @@ const BUILDS_MAX: usize = 3;
 const SELECTED_JOBS_A_ROW: usize = 10;
 
 impl Call<'_> {
-    pub(super) async fn read(&self, mut body: request::Body) -> Result<ApiReply, Refusal> {
+    pub(super) async fn read(&self, body: request::Body) -> Result<ApiReply, Refusal> {
+        let answer = self.answer_read(body);
+        match self.reads_own() {
+            true => answer.await,
+            false => self.unless_cut_off(answer).await.unwrap_or_else(|| Err(Refusal::any_controller())),
+        }
+    }
+
+    async fn answer_read(&self, mut body: request::Body) -> Result<ApiReply, Refusal> {
         normalize(&mut body)?;
         // `PrivateData` must not shorten this list: its reader ends all work that has no job.
         if matches!(&body, request::Body::ListJobs(it) if it.only_awaiting_release) {

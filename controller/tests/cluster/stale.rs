@@ -6,9 +6,10 @@ use std::time::Duration;
 use muster_channel::{Client, ClientOptions, NoAuth, Platform};
 use muster_controller::Controller;
 use muster_proto::wire::{Age, ListJobs, ListNodes, ListPartitions, reply, request};
+use muster_raft_store::Timers;
 
 use crate::replicas::Three;
-use crate::stage::{ALICE, SLURM, client, credentials, jobs, settings, soon, submit, users};
+use crate::stage::{ALICE, SLURM, batch, client, credentials, jobs, raft_timers, settings, soon, submit, users};
 
 async fn stale(client: &Client, body: request::Body) -> (reply::Body, Age) {
     soon(client.call_stale(body)).await.unwrap_or_else(|why| panic!("refused: {why:?}"))
@@ -22,13 +23,13 @@ async fn stale_jobs(client: &Client) -> (usize, Age) {
 }
 
 /// A client that knows one controller, and gives up soon.
-fn impatient(controller: &Controller) -> Client {
+fn impatient(controller: &Controller, one_try: Duration) -> Client {
     let options = ClientOptions {
         cluster: "test".into(),
         controllers: vec![controller.client_address().to_owned()],
         host: "login".into(),
         program: "test".into(),
-        one_try: Duration::from_secs(2),
+        one_try,
         give_up: Duration::from_millis(300),
     };
     Client::new(Platform::real(), credentials(ALICE), options)
@@ -54,7 +55,24 @@ async fn one_survivor_of_three_shows_what_it_has_and_how_old_that_may_be() {
     assert!(matches!(nodes.0, reply::Body::Nodes(list) if list.nodes.len() == 2));
     let partitions = stale(&alice, request::Body::ListPartitions(ListPartitions::default())).await;
     assert!(matches!(partitions.0, reply::Body::Partitions(list) if list.partitions.len() == 1));
-    assert!(impatient(&survivor).call(request::Body::ListJobs(ListJobs::default())).await.is_err());
+    assert!(
+        impatient(&survivor, Duration::from_secs(2)).call(request::Body::ListJobs(ListJobs::default())).await.is_err()
+    );
+    survivor.stop().await;
+}
+
+#[tokio::test]
+async fn a_controller_without_a_quorum_lets_its_clients_go() {
+    let never_ms = 3_600_000;
+    let timers = Timers { propose_ms_max: never_ms, read_index_ms_max: never_ms, ..raft_timers() };
+    let mut three = Three::start_on(Default::default(), timers).await;
+    let leader = three.leader().await;
+    let survivor = three.controllers.remove(leader);
+    three.stop().await;
+    let alice = impatient(&survivor, Duration::from_millis(never_ms));
+    let listing = request::Body::ListJobs(ListJobs::default());
+    let (changed, read) = soon(async { tokio::join!(alice.call(batch("lost")), alice.call(listing)) }).await;
+    assert!(changed.is_err() && read.is_err());
     survivor.stop().await;
 }
 

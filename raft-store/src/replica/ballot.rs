@@ -65,6 +65,11 @@ impl Ballot {
         self.rest_until(at.now + at.time_out);
     }
 
+    /// The last sign of a leader with a quorum.
+    pub(super) fn last_led(&self) -> Option<Instant> {
+        self.led
+    }
+
     /// Whether a leader gave a sign within this time.
     pub(super) fn is_led(&self, now: Instant, within: Duration) -> bool {
         !self.is_leader_gone && self.led.is_some_and(|led| now < led + within)

@@ -14,6 +14,9 @@ use super::peer_status::request_status;
 use super::{Inner, Replica};
 use crate::status::Role;
 
+/// After so many election time-outs without a leader, the others have elected one if they can.
+const CUT_OFF_TIME_OUTS: u32 = 3;
+
 /// Runs for as long as the replica does.
 pub(super) async fn keep_time(replica: Arc<Inner>) {
     if !Electorate::of(&replica).is_only(replica.identity.replica) {
@@ -143,6 +146,18 @@ impl Replica {
     pub fn on_connection_closed(&self, from: u64) {
         if self.leader().is_some_and(|leader| leader.replica == from) {
             self.inner.leader_closed.notify_one();
+        }
+    }
+
+    /// Returns when this replica has had no sign of a leader with a quorum for longer than an election takes. It waits for at
+    /// least one heartbeat, because this process may have stood still.
+    pub async fn until_cut_off(&self) {
+        let began = Instant::now();
+        let mut due = began + self.inner.heartbeat();
+        while Instant::now() < due {
+            sleep_until(due).await;
+            let led = self.inner.ballot().last_led().unwrap_or(began);
+            due = led + self.inner.patience.time_out() * CUT_OFF_TIME_OUTS;
         }
     }
 

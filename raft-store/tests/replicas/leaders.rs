@@ -72,6 +72,22 @@ async fn a_leader_that_is_cut_off_is_replaced() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn only_the_replica_without_links_counts_as_cut_off() {
+    for alone in [1, 3] {
+        let three = Three::found().await;
+        let is_cut_off = async |replica: u64| {
+            tokio::time::timeout(Duration::from_secs(2), three.replicas[&replica].until_cut_off()).await.is_ok()
+        };
+        assert!(!is_cut_off(alone).await);
+        three.network.cut_off(alone);
+        assert_eq!(tokio::join!(is_cut_off(alone), is_cut_off(2)), (true, false), "replica {alone}");
+        three.network.heal();
+        three.agree().await;
+        assert!(!is_cut_off(alone).await);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_minority_does_not_raise_the_term() {
     let three = Three::found().await;
     let term = three.replicas[&1].metrics().term;
