@@ -20,5 +20,8 @@ until_true 60 "one connection" calls_are c3 c3 : || exit 1
 expect 127.0.0.3:6817 "$(readlink $HINT)"
 run as alice sbatch -p nosuch --wrap true
 expect "" "$(readlink $HINT)" "after a refusal"
+ln -sfn 127.0.0.3:6817 $HINT && chown -h alice $HINT
+MUSTER_STALE=1 must as alice squeue
+expect "" "$(readlink $HINT)" "after a stale read"
 until_true 60 "a wrong hint" calls_are c2 "c3 c2" "ln -sfn 127.0.0.3:6817 $HINT && chown -h alice $HINT" || exit 1
 until_true 60 "a foreign hint" calls_are c2 "c1 c2" "ln -sfn 127.0.0.2:6817 $HINT && chown -h bob $HINT" || exit 1

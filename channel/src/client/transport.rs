@@ -142,15 +142,14 @@ impl Transport {
         controllers.get((first + turn) % controllers.len().max(1)).cloned().unwrap_or_default()
     }
 
-    /// Notes the outcome of a try at `address` without a relay. A refusal may be a fault of that controller, such as a wrong key, so
-    /// the next command begins anew.
+    /// Notes the outcome of a try at `address` without a relay. A refusal may be a fault of that controller, such as a wrong key, and a
+    /// stale answer may come from one that is cut off. After both, the next command begins anew.
     pub(super) fn on_direct_outcome(&self, address: &str, outcome: &Outcome) {
-        let (Some(last), Outcome::Answer(body, _)) = (&self.last, outcome) else { return };
+        let (Some(last), Outcome::Answer(body, age)) = (&self.last, outcome) else { return };
         let controllers = &self.options.controllers;
-        match (body, controllers.first()) {
-            (reply::Body::Failure(_), Some(first)) => last.remember(first, controllers),
-            _ => last.remember(address, controllers),
-        }
+        let is_doubtful = age.is_some() || matches!(body, reply::Body::Failure(_));
+        let next = controllers.first().filter(|_| is_doubtful).map_or(address, String::as_str);
+        last.remember(next, controllers);
     }
 
     pub(super) fn grpc(&self, channel: Channel) -> ControllerClient<Channel> {
