@@ -17,3 +17,12 @@ must scontrol update nodename='n[3-4]' state=resume
 await_state "$j" RUNNING
 expect_match '[34]' "$(squeue -h -j "$j" -o %D)"
 expect 'PENDING QOSMinNode' "$(squeue -h -j "$never" -o '%T %r')"
+cancel "$j"
+
+must sacctmgr -i modify qos wide set MinTRES=node=-1,cpu=4
+expect 4 "$(as alice timeout 60 srun -Q -A range -q wide -N1-2 --ntasks-per-node=2 hostname | wc -l)" "tasks for each node"
+must as alice timeout 60 srun -A range -q wide --gpus=1 --cpus-per-gpu=4 true
+must sacctmgr -i modify qos wide set Flags=DenyOnLimit
+must as alice timeout 60 srun -A range -q wide --gpus=1 --cpus-per-gpu=4 true
+run as alice sbatch -A range -q wide --gpus=1 --cpus-per-gpu=2 --wrap true
+expect_part QOSMinCpuNotSatisfied "$ERR"

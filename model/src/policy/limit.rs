@@ -13,7 +13,7 @@ use crate::policy::limit_reason::{number_reason, tres_reason};
 use crate::policy::memory::{Memory, memory};
 use crate::policy::partition::time_limit_s;
 use crate::policy::partition_sizing::in_partition;
-use crate::policy::tres::{allocated, billing, requested};
+use crate::policy::tres::{allocated, billing, expected, requested};
 use crate::policy::{Denial, takes_whole_nodes};
 use crate::resources::{JobClass, Tres};
 
@@ -32,7 +32,7 @@ pub struct Demand {
     pub may_be_more: bool,
     /// The most that the job may get with whole nodes. This counts for limits of the least.
     pub of_whole_nodes: Option<Tres>,
-    /// The same with the most nodes of its range.
+    /// The same with the most nodes of its range, and with the CPUs of its GPUs.
     pub of_most_nodes: Option<Tres>,
 }
 
@@ -82,15 +82,25 @@ impl Demand {
     pub fn of_range(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
         let mut least = Self::least_granted(class, partition, inventory);
         let most_nodes = class.request.max_nodes.min(u32::try_from(partition.positions.len()).unwrap_or(u32::MAX));
-        if most_nodes > class.request.min_nodes {
-            let mut widest = class.clone();
-            widest.request.min_nodes = most_nodes;
-            let most = Self::least_granted(&widest, partition, inventory);
-            let mut tres = most.tres;
-            most.of_whole_nodes.iter().for_each(|whole| tres.raise_to(whole));
-            least.of_most_nodes = Some(tres);
+        if most_nodes > class.request.min_nodes || !least.tres.gres.is_empty() {
+            least.of_most_nodes = Some(Self::with_nodes(most_nodes, class, partition, inventory));
         }
         least
+    }
+
+    /// What the job may get with so many nodes, or with its least number if that is higher.
+    pub fn with_nodes(nodes: u32, class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Tres {
+        let mut sized = class.clone();
+        let request = &mut sized.request;
+        request.min_nodes = request.min_nodes.max(nodes);
+        if !request.ntasks_set {
+            request.ntasks = request.ntasks.max(request.min_nodes.saturating_mul(request.ntasks_per_node));
+        }
+        let granted = Self::least_granted(&sized, partition, inventory);
+        let mut tres = expected(&in_partition(&sized.request, partition, inventory), Some(partition), inventory);
+        tres.raise_to(&granted.tres);
+        granted.of_whole_nodes.iter().for_each(|whole| tres.raise_to(whole));
+        tres
     }
 
     /// The most CPUs and devices that a node of the partition has. A job does not get its memory with it.

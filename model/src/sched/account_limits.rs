@@ -143,9 +143,8 @@ impl AccountLimits {
         }
         let (check, owner) = (self.check(now_ms), Owner::of(&job.class, &partition.rules.name));
         let is_too_small = |nodes: &u32| {
-            let mut class = (*job.class).clone();
-            class.request.min_nodes = *nodes;
-            check.is_too_small(&owner, &Demand::least_granted(&class, partition, check.inventory))
+            let tres = Demand::with_nodes(*nodes, &job.class, partition, check.inventory);
+            check.is_too_small(&owner, &Demand { tres, ..Demand::default() })
         };
         let sizes: Vec<u32> = (job.request.min_nodes..=job.request.max_nodes).take(partition.positions.len()).collect();
         if let Some(least) = sizes.get(sizes.partition_point(is_too_small)) {

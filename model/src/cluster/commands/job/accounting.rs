@@ -103,7 +103,11 @@ impl Cluster {
         let owner = Owner::of(&class, &partition.rules.name);
         check.may_submit(&owner, tasks, counted)?;
         if owner.qos(&self.accounting).any(|qos| qos.has(QosFlag::DenyOnLimit)) {
-            check.may_ever_start(&owner, &Demand::least(&class, partition, &inventory))?;
+            let mut least = Demand::least(&class, partition, &inventory);
+            if self.has(Feature::MinimumOfRanges) && !least.tres.gres.is_empty() {
+                least.of_most_nodes = Some(Demand::with_nodes(1, &class, partition, &inventory));
+            }
+            check.may_ever_start(&owner, &least)?;
         }
         Ok(())
     }
