@@ -12,6 +12,7 @@ use muster_proto::durable::{JobKind, JobSpec, SubmitJob, TaskOptions, UpdateJob,
 
 use super::call::{ApiResult, Call, done};
 use super::disk_space::Purpose;
+use super::job_lists::trim_mail_addresses;
 use crate::filters::with_message;
 use crate::request::{ENVIRONMENT_BYTES_MAX, Refusal};
 use crate::services::users::User;
@@ -38,6 +39,8 @@ impl Call<'_> {
         name_cpu_frequency(&mut job);
         for spec in job.spec.iter_mut().chain(&mut job.components) {
             self.expand_job_lists(spec);
+            self.drop_closed_partitions(spec);
+            trim_mail_addresses(spec);
             self.create_site_names(spec).await;
         }
         if !self.has(Feature::SpecResources) {
@@ -114,6 +117,8 @@ impl Call<'_> {
         update.spec.iter().try_for_each(check_name)?;
         if let Some(spec) = &mut update.spec {
             self.expand_job_lists(spec);
+            self.drop_closed_partitions(spec);
+            trim_mail_addresses(spec);
             self.create_site_names(spec).await;
         }
         let message = update.filtered.clone().unwrap_or_default().message;

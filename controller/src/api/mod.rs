@@ -30,6 +30,7 @@ mod host_functions;
 mod import;
 mod init;
 mod job_file;
+mod job_lists;
 mod join;
 mod join_tokens;
 mod measure;

@@ -204,9 +204,9 @@ features! {
     RelativeLimits = 13, "A limit of resources can be changed with `+=` and `-=`.";
     TypedShards = 13, "Shards without a type have that of the node's GPUs, if these have only one.";
     RequeuedArrays = 13, "The tasks of an array that were cancelled while they waited can be requeued together.";
-    MinimumOfRanges = 13, "`MinTRESPerJob` counts the largest size of a job with a range of nodes.";
+    MinimumOfRanges = 13, "`MinTRESPerJob` counts the largest size of a job with a range of nodes, and the CPUs of `--cpus-per-gpu`.";
     SlurmsDefaults = 13, "A cluster that is founded at this level has Slurm's defaults for `ScronParameters`, `ProctrackType` and `suspend_grace_time`.";
-    MessengerAddresses = 13, "`--mail-user` may have a colon.";
+    MessengerAddresses = 13, "`--mail-user` may have `:` and `#`.";
 }
 
 impl Feature {

@@ -21,10 +21,10 @@ pub fn is_address(text: &str) -> bool {
     is_address_with(text, b"._+@-")
 }
 
-/// Like [`is_address`], but an address may also name a messenger for the site's `MailProg`, as in `slack:@alice`.
+/// Like [`is_address`], but an address may also name a messenger for the site's `MailProg`, as in `slack:@alice` or `slack:#jobs`.
 pub fn is_address_or_messenger(text: &str) -> bool {
     // sendmail reads the file after `:include:`.
-    is_address_with(text, b"._+@-:") && !text.split(',').any(|address| address.starts_with(':'))
+    is_address_with(text, b"._+@-:#") && !text.split(',').any(|address| address.starts_with(':'))
 }
 
 fn is_address_with(text: &str, signs: &[u8]) -> bool {
@@ -38,6 +38,7 @@ fn is_address_with(text: &str, signs: &[u8]) -> bool {
 }
 
 const ADDRESS_RULE: &str = "only letters, digits and . _ + @ - are allowed, and no + or - at the beginning";
+const MESSENGER_RULE: &str = "only letters, digits and . _ + @ - : # are allowed, and no + - or : at the beginning";
 
 impl Cluster {
     /// Whether the job's mails can be sent. Empty: to the job's user.
@@ -49,6 +50,9 @@ impl Cluster {
     pub(crate) fn address_warning(&self, notify: &Notify) -> String {
         match notify.mail_types == 0 || self.is_recipient(&notify.mail_user) {
             true => String::new(),
+            false if self.has(Feature::MessengerAddresses) => {
+                format!("warning: no mail is sent to {:?}: {MESSENGER_RULE}", notify.mail_user)
+            }
             false => format!("warning: no mail is sent to {:?}: {ADDRESS_RULE}", notify.mail_user),
         }
     }
