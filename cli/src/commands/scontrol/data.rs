@@ -21,6 +21,7 @@ struct Query<'a> {
     reach: Reach,
     notation: Notation,
     id: Option<&'a str>,
+    shows_hidden: bool,
 }
 
 pub(super) fn run(control: &Control, notation: Notation, words: &[String]) -> u8 {
@@ -28,7 +29,7 @@ pub(super) fn run(control: &Control, notation: Notation, words: &[String]) -> u8
     let [verb, entity] = [parts.next(), parts.next()].map(|word| word.unwrap_or_default().to_ascii_lowercase());
     let Ok(site) = control.site() else { return 1 };
     let Ok(reach) = control.reach() else { return 1 };
-    let query = Query { reach, notation, id: parts.next() };
+    let query = Query { reach, notation, id: parts.next(), shows_hidden: control.shows_hidden() };
     let printed = match (verb.as_str(), in_full(&entity)) {
         ("ping", "") => Ok(block_on(query.pings(&site))),
         ("listjobs" | "liststeps", _) => return pids::as_data(control, &verb, &words[1..], notation),
@@ -52,7 +53,8 @@ pub(super) fn run(control: &Control, notation: Notation, words: &[String]) -> u8
 impl Query<'_> {
     async fn jobs(&self) -> Result<u8, Refusal> {
         let targets = self.job_id()?.iter().map(target).collect();
-        let question = ListJobs { targets, ..ListJobs::default() };
+        let without_hidden = self.id.is_none() && !self.shows_hidden;
+        let question = ListJobs { targets, without_hidden, ..ListJobs::default() };
         let (packed, mut failure) = (self.reach.client.packed_jobs(question, &self.reach.cluster).await?, None);
         // Slurm has no time for the answer about one job.
         let updated_ms = if self.id.is_some() { 0 } else { packed.now_ms };

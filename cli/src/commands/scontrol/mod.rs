@@ -101,9 +101,14 @@ impl Control {
         self.site()?.reach(self.reporter).map_err(|error| error.report(self.reporter))
     }
 
-    /// Whether a partition is listed without being named. As in Slurm, root sees all unless it asks otherwise.
+    /// Whether a partition is listed without being named.
     fn shows(&self, partition: &PartitionInfo) -> bool {
-        !is_hidden(partition) || (!self.hide && (self.all || rustix::process::getuid().is_root()))
+        !is_hidden(partition) || self.shows_hidden()
+    }
+
+    /// As in Slurm, root sees hidden partitions and their jobs unless it asks otherwise.
+    fn shows_hidden(&self) -> bool {
+        !self.hide && (self.all || rustix::process::getuid().is_root())
     }
 
     fn shows_node(&self, node: &Node) -> bool {

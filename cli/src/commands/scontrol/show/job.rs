@@ -23,7 +23,8 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         Ok(reach) => reach,
         Err(code) => return code,
     };
-    let question = ListJobs { targets: target.into_iter().collect(), ..ListJobs::default() };
+    let without_hidden = id.is_none() && !control.shows_hidden();
+    let question = ListJobs { targets: target.into_iter().collect(), without_hidden, ..ListJobs::default() };
     let printed = block_on(reach.client.packed_jobs(question, &reach.cluster)).and_then(|packed| match id {
         Some(_) if packed.is_empty() => Ok(control.fail(invalid)),
         None if packed.is_empty() => Ok(control.print("No jobs in the system\n")),
