@@ -21,6 +21,10 @@ cp -r site policies
 printf '%s\n' PurgeJobAfter=90days ArchiveJobs=yes ArchiveDir=/archive ArchiveSteps=no >>policies/slurmdbd.conf
 expect_part 'DIFFERS slurmdbd.conf ArchiveDir=/archive, ArchiveJobs=yes, PurgeJobAfter=90days: add these lines' \
   "$(words muster adopt policies --dry-run | tr -s ' ')"
+mv policies/slurmdbd.conf policies/included.conf
+printf '%s\n' 'Include included.conf' 'Include slurmdbd.conf' Parameters=PreserveCaseUser >policies/slurmdbd.conf
+expect_match '.*DIFFERS.*PurgeJobAfter=90days.*' "$(words muster adopt policies --dry-run)" "an included file"
+expect_part 'DIFFERS slurmdbd.conf Parameters' "$(words muster adopt policies --dry-run | tr -s ' ')"
 [[ $OUT != *secret* ]] || wrong "the password is printed"
 
 run muster config check site/slurm.conf

@@ -87,6 +87,15 @@ pub(super) fn pairs(text: &str) -> impl Iterator<Item = Pair> {
     })
 }
 
+/// The paths of a file's `Include` lines, as they are written.
+pub fn included_paths(text: &str) -> Vec<String> {
+    let path = |line| match line {
+        Line::Include { path, .. } => Some(path),
+        Line::Pairs(_) => None,
+    };
+    lex(text, 0, &|_| false, &mut Findings::default()).into_iter().filter_map(path).collect()
+}
+
 /// Appends the characters of one physical line; true if the next line continues it.
 fn read_physical(physical: &str, start: Place, marks: &mut Vec<Mark>) -> bool {
     let mut chars = physical.trim_end_matches('\r').chars().zip(1u32..);

@@ -7,6 +7,8 @@ mod other_files;
 
 pub use other_files::{OTHER_FILES, other_file};
 
+pub use super::lexer::included_paths;
+
 use super::diagnostics::{Diagnostic, Findings, Outcome, Severity};
 use super::keys::without_effect::{Consequence, consequence};
 use super::keys::{self, Support};

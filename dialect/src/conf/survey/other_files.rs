@@ -104,6 +104,10 @@ fn of_slurmdbd(pair: &Pair, config: &Config) -> (Effect, &'static str, String) {
         "defaultqos" => (Effect::Differs, "a new cluster has the QOS normal: set another with sacctmgr"),
         "maxquerytimerange" => (Effect::Differs, "users may ask for any period"),
         "archivescript" => (Effect::Differs, "no script gets the records before a purge: use ArchiveDir"),
+        "parameters" if value.contains("preservecase") => (Effect::Differs, "sacctmgr writes names in lower case"),
+        "disablearchivecommands" if is_on => (Effect::NotEnforced, "administrators can archive with sacctmgr"),
+        "allresourcesabsolute" if is_on => (Effect::Differs, "give each resource Flags=Absolute"),
+        "allownodefacct" if is_on => (Effect::Differs, "each user has a default account"),
         _ if Retention::is_key(&key) => (Effect::Ignored, "the same key of slurm.conf counts"),
         _ => (Effect::Ignored, "there is no slurmdbd and no database"),
     };

@@ -60,18 +60,36 @@ fn root_of(place: &Path) -> String {
 }
 
 pub(super) fn other_files(root: &str, config: &Config) -> Vec<Verdict> {
-    let of_file = |name: &str| {
-        let path = Path::new(directory_of(root)).join(name);
-        match fs::read(&path).map(|bytes| String::from_utf8_lossy(&bytes).into_owned()) {
-            Ok(text) => survey::other_file(name, &text, config),
-            Err(why) if why.kind() == ErrorKind::NotFound => Vec::new(),
-            Err(why) => {
-                let remark = format!("cannot read it: {}", os_error(&why));
-                vec![Verdict { effect: Effect::Error, file: name.to_owned(), remark, what: String::new() }]
-            }
-        }
+    let folder = Path::new(directory_of(root));
+    let of_file = |name: &str| match fs::metadata(folder.join(name)) {
+        Err(why) if why.kind() == ErrorKind::NotFound => Vec::new(),
+        _ => other_file(name, folder, config),
     };
     OTHER_FILES.into_iter().flat_map(of_file).chain(plugins(root, config)).collect()
+}
+
+/// The policies of slurmdbd.conf may stand in files that it includes.
+fn other_file(name: &str, folder: &Path, config: &Config) -> Vec<Verdict> {
+    let (mut paths, mut verdicts) = (vec![name.to_owned()], Vec::new());
+    let mut next = 0;
+    while let Some(path) = paths.get(next).cloned() {
+        next += 1;
+        let text = match fs::read(folder.join(&path)) {
+            Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+            Err(why) => {
+                let remark = format!("cannot read it: {}", os_error(&why));
+                verdicts.push(Verdict { effect: Effect::Error, file: path, remark, what: String::new() });
+                continue;
+            }
+        };
+        verdicts.extend(survey::other_file(name, &text, config));
+        if name == "slurmdbd.conf" {
+            let included = survey::included_paths(&text).into_iter().map(|it| it.replace("%c", &config.cluster_name));
+            let new: Vec<String> = included.filter(|it| !paths.contains(it)).collect();
+            paths.extend(new);
+        }
+    }
+    verdicts
 }
 
 /// A `required` plug-in can refuse a job. None is loaded here.
