@@ -43,3 +43,8 @@ shorten c1 replica 0
 on c1 systemctl restart muster-controller.service
 eventually 20 lasts_long c1 replica || fail "a renewed certificate" "$(cat "$DIR/log/c1.out")"
 await_service n1
+
+# Strict programs accept the renewed certificates too.
+for own in c1/home/pki/replica n1/home/pki/node; do
+  must openssl verify -x509_strict -CAfile "$DIR/hosts/c1/home/pki/replica/ca_cert.pem" "$DIR/hosts/$own/cert.pem"
+done
