@@ -39,7 +39,7 @@ PACKAGES_MORE+=(mpich libmpich-dev openmpi-bin libopenmpi-dev libpmix2 libpmi2-0
 # A debugger of srun.
 PACKAGES_MORE+=(gdb)
 
-# need_packages NAME...: installs missing packages. Without root, prints the command and exits.
+# need_packages NAME...: installs missing packages. Exits if that fails. Without root, prints the command and exits.
 need_packages() {
   local missing=() name
   for name in "$@"; do
@@ -55,7 +55,8 @@ need_packages() {
   # The munge package starts its own daemon if there is systemd. The demo and the tests use private ones.
   if ! DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >/dev/null 2>&1; then
     apt-get update -q >/dev/null
-    DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >/dev/null
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends "${missing[@]}" >/dev/null ||
+      { echo "These packages could not be installed: ${missing[*]}" >&2 && exit 1; }
   fi
 }
 

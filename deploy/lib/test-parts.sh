@@ -40,9 +40,13 @@ part_stories() { rust_tests --test simulation -- stories::; }
 # demo: deploy/demo, and that its stop leaves nothing behind
 part_demo() {
   local ended
+  # A demo that the caller has started stays as it is.
+  export MUSTER_DEMO_DIR
+  MUSTER_DEMO_DIR=$(mktemp -u -t muster-demo.XXXXXX)
   deploy/demo --keep && deploy/lib/check-stop
   ended=$?
   deploy/demo stop
+  [ $ended -ne 0 ] || rm -rf "$MUSTER_DEMO_DIR"
   return $ended
 }
 
