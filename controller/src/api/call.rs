@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use futures::future::BoxFuture;
 use muster_proto::wire::{Age, Done, reply};
 use muster_raft_store::Role;
 
@@ -59,7 +60,7 @@ impl Call<'_> {
     }
 
     /// Waits for `work`, which needs a quorum. `None`: this controller is cut off, so its client should ask another one.
-    pub(super) async fn unless_cut_off<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+    pub(super) async fn unless_cut_off<T>(&self, work: BoxFuture<'_, T>) -> Option<T> {
         tokio::select! {
             biased;
             result = work => Some(result),

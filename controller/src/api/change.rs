@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
+use futures::future::BoxFuture;
 use muster_dialect::errno;
 use muster_model::cluster::{Feature, Outcome};
 use muster_proto::durable::accounting_change::Change;
@@ -12,10 +13,12 @@ use super::disk_space::Purpose;
 use crate::request::Refusal;
 
 impl Call<'_> {
-    /// A change whose command is complete.
-    pub(super) async fn change(&self, body: command::Body) -> ApiResult {
-        let answer = self.propose(body).await?;
-        Ok(done(answer.message, answer.count, answer.version))
+    /// A change whose command is complete. It is boxed, because an unoptimised caller has room on its stack for each of its calls.
+    pub(super) fn change(&self, body: command::Body) -> BoxFuture<'_, ApiResult> {
+        Box::pin(async move {
+            let answer = self.propose(body).await?;
+            Ok(done(answer.message, answer.count, answer.version))
+        })
     }
 
     /// Leaves out the fields that the feature level lacks. Accounts are then deleted with their association, and a load
@@ -66,7 +69,8 @@ impl Call<'_> {
     }
 
     pub(super) async fn send(&self, command: Command) -> Result<Answer, Refusal> {
-        let outcome = self.unless_cut_off(self.member.proposer.propose(command, self.caller.valid_until)).await;
+        let proposal = Box::pin(self.member.proposer.propose(command, self.caller.valid_until));
+        let outcome = self.unless_cut_off(proposal).await;
         let outcome = outcome.ok_or_else(|| Refusal::OutcomeUnknown("this controller has lost its quorum".into()))?;
         let outcome = outcome.map_err(|why| match Refusal::from(why) {
             Refusal::Redirect(_) => self.redirect(),

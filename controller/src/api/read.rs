@@ -24,7 +24,7 @@ const SELECTED_JOBS_A_ROW: usize = 10;
 
 impl Call<'_> {
     pub(super) async fn read(&self, body: request::Body) -> Result<ApiReply, Refusal> {
-        let answer = self.answer_read(body);
+        let answer = Box::pin(self.answer_read(body));
         match self.reads_own() {
             true => answer.await,
             false => self.unless_cut_off(answer).await.unwrap_or_else(|| Err(Refusal::any_controller())),

@@ -20,6 +20,8 @@ use super::{own_files, tls};
 
 /// Threads of requests and duties.
 const WORKERS_MAX: usize = 8;
+/// The stack of each of them. An unoptimised build, such as the demo's, needs most of the usual 2 MiB.
+const STACK_BYTES: usize = 8 << 20;
 
 /// Serves until a signal ends it (`Ok`), or the replica cannot continue.
 pub(super) fn serve(
@@ -33,6 +35,7 @@ pub(super) fn serve(
     let (listings, stop_listings) = own_thread("listings", lower_priority, || {})?;
     let workers = std::thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, WORKERS_MAX));
     let mut builder = Builder::new_multi_thread();
+    builder.thread_stack_size(STACK_BYTES);
     let runtime = builder.worker_threads(workers).thread_name("worker").enable_all().build().context("threads")?;
     let served = runtime.block_on(async {
         let protected = auth::protect(&plan, &Platform::real()).await?;
