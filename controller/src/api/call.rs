@@ -59,15 +59,6 @@ impl Call<'_> {
         Ok(())
     }
 
-    /// Waits for `work`, which needs a quorum. `None`: this controller is cut off, so its client should ask another one.
-    pub(super) async fn unless_cut_off<T>(&self, work: BoxFuture<'_, T>) -> Option<T> {
-        tokio::select! {
-            biased;
-            result = work => Some(result),
-            () = self.member.local.replica.until_cut_off() => None,
-        }
-    }
-
     /// For what would make root of one node root of the cluster.
     pub(super) fn require_admin_host(&self) -> Result<(), Refusal> {
         AdminHosts::of(self.controller, self.member).require(self.caller)
@@ -76,6 +67,15 @@ impl Call<'_> {
     /// To the leader, if it is known.
     pub(super) fn redirect(&self) -> Refusal {
         self.controller.other_leader().map_or_else(Refusal::any_controller, |row| Refusal::redirect_to(&row))
+    }
+}
+
+/// Waits for `work`, which needs a quorum. `None`: this controller is cut off, so its client should ask another one.
+pub(super) async fn unless_cut_off<T>(member: &ReplicaContext, work: BoxFuture<'_, T>) -> Option<T> {
+    tokio::select! {
+        biased;
+        result = work => Some(result),
+        () = member.local.replica.until_cut_off() => None,
     }
 }
 

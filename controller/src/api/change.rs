@@ -8,7 +8,7 @@ use muster_model::cluster::{Feature, Outcome};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{Answer, ChangeAccounting, Command, command};
 
-use super::call::{ApiResult, Call, done};
+use super::call::{ApiResult, Call, done, unless_cut_off};
 use super::disk_space::Purpose;
 use crate::request::Refusal;
 
@@ -70,7 +70,7 @@ impl Call<'_> {
 
     pub(super) async fn send(&self, command: Command) -> Result<Answer, Refusal> {
         let proposal = Box::pin(self.member.proposer.propose(command, self.caller.valid_until));
-        let outcome = self.unless_cut_off(proposal).await;
+        let outcome = unless_cut_off(self.member, proposal).await;
         let outcome = outcome.ok_or_else(|| Refusal::OutcomeUnknown("this controller has lost its quorum".into()))?;
         let outcome = outcome.map_err(|why| match Refusal::from(why) {
             Refusal::Redirect(_) => self.redirect(),

@@ -9,7 +9,7 @@ use muster_proto::wire::{Age, JobList, ListPartitions, NodeList, Reply, ShareLis
 use prost::Message;
 use tokio::time::Instant;
 
-use super::call::{ApiReply, ApiResult, Call, too_many_unread};
+use super::call::{ApiReply, ApiResult, Call, too_many_unread, unless_cut_off};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::listing::{EncodedListing, ListingKey, ListingSource, encode};
 use crate::request::{Refusal, normalize};
@@ -23,15 +23,7 @@ const BUILDS_MAX: usize = 3;
 const SELECTED_JOBS_A_ROW: usize = 10;
 
 impl Call<'_> {
-    pub(super) async fn read(&self, body: request::Body) -> Result<ApiReply, Refusal> {
-        let answer = Box::pin(self.answer_read(body));
-        match self.reads_own() {
-            true => answer.await,
-            false => self.unless_cut_off(answer).await.unwrap_or_else(|| Err(Refusal::any_controller())),
-        }
-    }
-
-    async fn answer_read(&self, mut body: request::Body) -> Result<ApiReply, Refusal> {
+    pub(super) async fn read(&self, mut body: request::Body) -> Result<ApiReply, Refusal> {
         normalize(&mut body)?;
         // `PrivateData` must not shorten this list: its reader ends all work that has no job.
         if matches!(&body, request::Body::ListJobs(it) if it.only_awaiting_release) {
@@ -69,7 +61,7 @@ impl Call<'_> {
             }
             None => {
                 if !self.reads_own() {
-                    self.member.local.replica.read_index().await?;
+                    read_index(self.member).await?;
                 }
                 self.read_short(body).await.map(|body| ApiReply::Own(body, age))
             }
@@ -260,11 +252,16 @@ impl Listing {
     }
 }
 
+async fn read_index(member: &ReplicaContext) -> Result<u64, Refusal> {
+    let index = unless_cut_off(member, Box::pin(member.local.replica.read_index())).await;
+    Ok(index.ok_or_else(Refusal::any_controller)??)
+}
+
 impl ListingSource for Listing {
     async fn commit_index(&self) -> Result<u64, Refusal> {
         match self.key.own {
             true => Ok(self.applied_index()),
-            false => Ok(self.member.local.replica.read_index().await?),
+            false => read_index(&self.member).await,
         }
     }
 

@@ -149,15 +149,19 @@ impl Replica {
         }
     }
 
-    /// Returns when this replica has had no sign of a leader with a quorum for longer than an election takes. It waits for at
-    /// least one heartbeat, because this process may have stood still.
+    /// Returns when this replica has had no sign of a leader with a quorum for longer than an election takes. It always
+    /// listens for one heartbeat, because this process may have stood still.
     pub async fn until_cut_off(&self) {
         let began = Instant::now();
         let mut due = began + self.inner.heartbeat();
         while Instant::now() < due {
             sleep_until(due).await;
+            let has_overslept = due.elapsed() > self.inner.heartbeat();
             let led = self.inner.ballot().last_led().unwrap_or(began);
-            due = led + self.inner.patience.time_out() * CUT_OFF_TIME_OUTS;
+            due = match has_overslept {
+                true => Instant::now() + self.inner.heartbeat(),
+                false => led + self.inner.patience.time_out() * CUT_OFF_TIME_OUTS,
+            };
         }
     }
 
