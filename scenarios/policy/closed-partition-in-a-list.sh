@@ -16,3 +16,5 @@ run as alice sbatch -p drained,off --wrap true
 expect_part "Required partition not available" "$ERR"
 run as alice sbatch -p drained,nosuch --wrap true
 expect_part "invalid partition specified: nosuch" "$ERR"
+run as alice sbatch -p drained, --wrap true
+expect 1 "$RC" "a list with an empty name"

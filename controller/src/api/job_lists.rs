@@ -8,7 +8,8 @@ use super::call::Call;
 impl Call<'_> {
     /// As in Slurm, a job for several partitions loses those that take no jobs, unless it has to fit all of them.
     pub(super) fn drop_closed_partitions(&self, spec: &mut JobSpec) {
-        if !spec.policy.partitions.contains(',') {
+        // The job of a crontab would lose them for all later runs.
+        if !spec.policy.partitions.contains(',') || spec.cron {
             return;
         }
         if self.member.config().is_some_and(|it| it.conf.enforce_part_limits == EnforcePartLimits::All) {
@@ -19,7 +20,8 @@ impl Call<'_> {
             let is_kept = |name: &&str| cluster.partitions.get(name).is_none_or(|it| it.state.accepts_jobs());
             spec.policy.partitions.split(',').filter(is_kept).collect()
         });
-        if !open.is_empty() {
+        // An empty list would mean the default partition.
+        if open.iter().any(|name| !name.is_empty()) {
             spec.policy.partitions = open.join(",");
         }
     }
