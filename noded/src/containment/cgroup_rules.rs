@@ -109,7 +109,7 @@ impl CgroupRules {
         self.constrains && self.conf.constrain_devices
     }
 
-    fn probe(&self) -> io::Result<()> {
+    pub(super) fn probe(&self) -> io::Result<()> {
         let group = Group { name: format!("muster_probe_{:08x}", rand::random::<u32>()), ..self.with_memory(0) };
         let cgroups = self.cgroups(vec![group], |_| true, vec!["/dev/null".to_owned()]);
         let made = cgroups.create(1);

@@ -209,9 +209,9 @@ impl ConfinementRules {
 /// Makes a cgroup on trial, as the configuration describes it.
 ///
 /// # Errors
-/// This host cannot give steps such groups.
+/// This host cannot give steps such groups, also if the cause is a shortage.
 pub fn try_cgroups(config: &Config, node: &NodeConf) -> std::io::Result<()> {
-    CgroupRules::of(config, node, &processors_of(config, node)).map(drop)
+    CgroupRules::of(config, node, &processors_of(config, node))?.map_or(Ok(()), |rules| rules.probe())
 }
 
 /// The hardware threads of the node, as slurm.conf describes it.

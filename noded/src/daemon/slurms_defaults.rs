@@ -4,7 +4,7 @@
 
 use muster_dialect::conf::{Config, NodeConf, parameters};
 use muster_noded::containment::try_cgroups;
-use tracing::info;
+use tracing::warn;
 
 /// The configuration with these defaults for the keys that it does not set.
 pub(super) fn add(mut config: Config, node: &NodeConf) -> Config {
@@ -18,7 +18,7 @@ pub(super) fn add(mut config: Config, node: &NodeConf) -> Config {
     match try_cgroups(&tracking, node) {
         Ok(()) => tracking,
         Err(why) => {
-            info!("the processes of steps are tracked in the process tree, because cgroups cannot be used: {why}");
+            warn!("the processes of steps are tracked in the process tree, because cgroups cannot be used: {why}");
             config
         }
     }
