@@ -61,7 +61,7 @@ need_packages() {
 }
 
 # want_packages NAME...: installs missing packages if this is root. Tests that lack one say so.
-want_packages() { [ "$(id -u)" -ne 0 ] || need_packages "$@"; }
+want_packages() { [ "$(id -u)" -ne 0 ] || (need_packages "$@") || true; }
 
 want_all_packages() { want_packages "${PACKAGES_SAMPLE[@]}" "${PACKAGES_MORE[@]}" && need_promtool; }
 
