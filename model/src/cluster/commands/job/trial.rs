@@ -59,7 +59,7 @@ impl Cluster {
         // Other jobs end, but a budget that is used up stays so.
         let alone = LimitCheck { loads: &Loads::default(), ..self.limit_check() };
         let owner = Owner::of(class, &partition.rules.name);
-        alone.may_start(&owner, &Demand::least_granted(class, partition, inventory)).ok()?;
+        alone.may_start(&owner, &Demand::of_range(class, partition, inventory)).ok()?;
         alone.may_start(&owner, &Demand::of(class, &allocation, partition, inventory)).ok()?;
         Some(allocation)
     }
