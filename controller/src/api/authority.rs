@@ -71,7 +71,7 @@ impl Call<'_> {
 
     pub(super) async fn fetch_authority_key(&self, request: FetchAuthorityKey) -> ApiResult {
         // The caller may just have been revoked.
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         let (row, _) = self.calling_controller()?;
         let id = KeyId::try_from(&request.id[..]).map_err(|_| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
         let found = self.with_files(move |home| find_authority_key(home, id)).await?;

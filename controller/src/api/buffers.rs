@@ -49,7 +49,7 @@ impl Call<'_> {
 
     pub(super) async fn show_buffers(&self, request: ShowBuffers) -> ApiResult {
         self.require_leader()?;
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         let Some(script) = self.member.local.read(BufferScript::in_force) else { return Ok(done(String::new(), 0, 0)) };
         let text = match request.asks_script {
             true => Ok(self.buffer_status(&script, request.words).await),

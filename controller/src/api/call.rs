@@ -53,10 +53,15 @@ impl Call<'_> {
         self.require_leader()?;
         let term = self.member.local.leadership().term;
         if self.member.current_term.load(Ordering::Relaxed) != term {
-            self.member.local.replica.read_index().await?;
+            self.read_index().await?;
             self.member.current_term.store(term, Ordering::Relaxed);
         }
         Ok(())
+    }
+
+    /// See [`read_index`].
+    pub(super) async fn read_index(&self) -> Result<u64, Refusal> {
+        read_index(self.member).await
     }
 
     /// For what would make root of one node root of the cluster.
@@ -77,6 +82,12 @@ pub(super) async fn unless_cut_off<T>(member: &ReplicaContext, work: BoxFuture<'
         result = work => Some(result),
         () = member.local.replica.until_cut_off() => None,
     }
+}
+
+/// Waits until the state has all that was acknowledged. Returns its index.
+pub(super) async fn read_index(member: &ReplicaContext) -> Result<u64, Refusal> {
+    let index = unless_cut_off(member, Box::pin(member.local.replica.read_index())).await;
+    Ok(index.ok_or_else(Refusal::any_controller)??)
 }
 
 pub(super) fn too_many_unread(controller: &ControllerContext) -> Refusal {

@@ -17,7 +17,7 @@ impl Call<'_> {
         // Before its level, `--hurry` has no effect.
         if request.hurry {
             self.require_leader()?;
-            self.member.local.replica.read_index().await?;
+            self.read_index().await?;
             request.hurry = self.has(Feature::BurstBuffers);
         }
         if conditions.are_absent() || self.has(Feature::ExactCancel) {
@@ -38,7 +38,7 @@ impl Call<'_> {
             return Ok(CancelPlan::TooManyJobs);
         }
         let mut origin = self.caller.origin(&self.caller_name().await);
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         Ok(self.member.local.read(|cluster| {
             origin.admin = cluster.may_cancel_all(&origin);
             cluster.plan_cancel(&origin, request)

@@ -39,7 +39,7 @@ impl Call<'_> {
             return Ok(());
         }
         // This may repeat a request that was carried out. Apply then has its answer.
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         if self.member.local.read(|cluster| cluster.requests.remembers(self.caller.uid, self.caller.request_id())) {
             return Ok(());
         }

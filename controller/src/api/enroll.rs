@@ -29,7 +29,7 @@ struct HostNames {
 
 impl Call<'_> {
     pub(super) async fn enroll(&self, request: Enroll) -> ApiResult {
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         let config = self.member.config().ok_or_else(Refusal::any_controller)?;
         if request.configless && !config.conf.slurmctld_parameters.contains_key("enable_configless") {
             let why = "--conf-server needs SlurmctldParameters=enable_configless; without it, join with a token";

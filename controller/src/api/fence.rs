@@ -32,7 +32,7 @@ impl Call<'_> {
         if !self.caller.local {
             self.require_leader()?;
         }
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         let (voters, answering) = self.member.voters();
         let own = self.member.local.identity.replica;
         let (known, devices, obstacle) = self.member.local.read(|cluster| {

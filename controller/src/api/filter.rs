@@ -97,7 +97,7 @@ impl Call<'_> {
     /// Another controller may lead by now, and its scripts may have taken an earlier try.
     pub(super) async fn confirm_refusal(&self) -> Result<(), Refusal> {
         let term = self.member.current_term.load(Ordering::Relaxed);
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         if !self.member.local.leads_in(term) || self.first_answer().await?.is_some() {
             return Err(self.redirect());
         }
@@ -128,7 +128,7 @@ impl Call<'_> {
     async fn changed_record(&self, chain: &Chain, target: JobTarget) -> Result<Job, Refusal> {
         let (origin, unknown) =
             (self.caller.origin(&self.caller_name().await), Refusal::slurm(errno::ESLURM_INVALID_JOB_ID));
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         if !self.member.local.read(|cluster| cluster.may_update(&origin, &target)).ok_or(unknown.clone())? {
             return Err(Refusal::slurm(errno::ESLURM_USER_ID_MISSING));
         }

@@ -28,7 +28,7 @@ impl Call<'_> {
         if import.runs.len() > IMPORTED_AT_ONCE_MAX {
             return Err(Refusal::slurm(errno::SLURM_PROTOCOL_INSANE_MSG_LENGTH));
         }
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         let stored = Disk(self.member).caught_up().await?;
         import.known_runs = stored.imported_runs;
         import.runs = self.new_runs(import.runs).await?;

@@ -24,7 +24,7 @@ impl Call<'_> {
 
     pub(super) async fn list_join_tokens(&self) -> ApiResult {
         self.caller.require_admin()?;
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         let tokens = self.member.local.read(|cluster| cluster.join_tokens.iter().cloned().collect());
         Ok(reply::Body::JoinTokens(JoinTokenList { tokens, now_ms: self.member.now_ms() }))
     }

@@ -48,7 +48,7 @@ impl Call<'_> {
     async fn require_editor(&self) -> Result<(), Refusal> {
         self.require_admin_host()?;
         self.require_leader()?;
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         if !self.member.local.read(|cluster| cluster.has(Feature::Retention)) {
             let needed = Feature::Retention.level();
             return Err(refused(format!("this needs feature level {needed}: run \"muster upgrade status\"")));

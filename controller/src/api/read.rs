@@ -9,7 +9,7 @@ use muster_proto::wire::{Age, JobList, ListPartitions, NodeList, Reply, ShareLis
 use prost::Message;
 use tokio::time::Instant;
 
-use super::call::{ApiReply, ApiResult, Call, too_many_unread, unless_cut_off};
+use super::call::{ApiReply, ApiResult, Call, read_index, too_many_unread};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::listing::{EncodedListing, ListingKey, ListingSource, encode};
 use crate::request::{Refusal, normalize};
@@ -61,7 +61,7 @@ impl Call<'_> {
             }
             None => {
                 if !self.reads_own() {
-                    read_index(self.member).await?;
+                    self.read_index().await?;
                 }
                 self.read_short(body).await.map(|body| ApiReply::Own(body, age))
             }
@@ -250,11 +250,6 @@ impl Listing {
             _ => Err(Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR)),
         }
     }
-}
-
-async fn read_index(member: &ReplicaContext) -> Result<u64, Refusal> {
-    let index = unless_cut_off(member, Box::pin(member.local.replica.read_index())).await;
-    Ok(index.ok_or_else(Refusal::any_controller)??)
 }
 
 impl ListingSource for Listing {

@@ -66,7 +66,7 @@ impl Call<'_> {
         if request.force || request.source.is_empty() || is_compared {
             return Ok(request.base_version);
         }
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         let rows: Vec<ConfigRow> = self.member.local.read(|cluster| cluster.configs.iter().cloned().collect());
         let Some(newest) = rows.last().filter(|row| row.files.as_ref() != Some(files)) else {
             return Ok(rows.last().map_or(0, |row| row.version));

@@ -77,7 +77,7 @@ impl Call<'_> {
         // Two removals at the same time could each be safe, and together lose the majority. ReadIndex covers removals that another
         // leader began.
         let _one_at_a_time = self.controller.removing.lock().await;
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         let voters = self.not_retired(self.voters_after_answers().await);
         if replace && voters.iter().any(|voter| voter.replica == row.replica && voter.answers) {
             let why = format!("{name} answers: stop its controller first, or remove it");

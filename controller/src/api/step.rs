@@ -79,7 +79,7 @@ impl Call<'_> {
         let find = || self.job_sluid(request.sluid, request.job_id, request.array_task);
         if find().is_err() {
             // A leader that is deposed and does not know it yet has not seen the newest submits.
-            self.member.local.replica.read_index().await?;
+            self.read_index().await?;
         }
         let sluid = find()?;
         let owner = self.owner_of(sluid)?;

@@ -63,7 +63,7 @@ impl Call<'_> {
 
     /// Refuses what a real submit would refuse, so that `--clusters` chooses no cluster in which the account is unknown.
     async fn check_only(&self, job: &SubmitJob) -> Result<(), Refusal> {
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         let origin = self.caller.origin(&self.caller_name().await);
         let identity = job.spec.as_ref().map(|spec| spec.identity.clone()).unwrap_or_default();
         for spec in job.spec.iter().chain(&job.components) {

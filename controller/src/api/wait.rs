@@ -20,7 +20,7 @@ impl Call<'_> {
             self.require_leader()?;
             return Ok(reply::Body::JobNow(JobNow::default()));
         }
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         if views::is_hidden_job(self.member, self.caller, request.sluid, request.job_id) {
             return Ok(reply::Body::JobNow(JobNow {
                 sluid: request.sluid,
@@ -38,7 +38,7 @@ impl Call<'_> {
     }
 
     pub(super) async fn wait_step(&self, request: WaitStep) -> ApiResult {
-        self.member.local.replica.read_index().await?;
+        self.read_index().await?;
         if views::is_hidden_job(self.member, self.caller, request.sluid, 0) {
             return Ok(reply::Body::StepNow(StepNow::default()));
         }
@@ -71,7 +71,7 @@ impl Call<'_> {
                 return Ok(look().2);
             }
             // A controller that is cut off sees no changes: its clients must wait at another one.
-            self.member.local.replica.read_index().await?;
+            self.read_index().await?;
         }
     }
 }
