@@ -61,7 +61,7 @@ impl<'a> Layout<'a> {
         for Node { report, memory_mib, .. } in &mut nodes {
             let has_controller = controllers.iter().any(|it| it.node.as_ref() == Some(&report.node));
             *memory_mib = if is_local || is_own_node(report) || has_controller {
-                memory::beside_command(*memory_mib, report.cpus, options.own_mib)?
+                memory::beside_command(*memory_mib, report.cpus, options.own_mib).map_err(|why| why.to_string())?
             } else {
                 memory::beside_node_daemon(*memory_mib, report.cpus)
             };

@@ -33,7 +33,7 @@ fn run(arguments: &Arguments<'_>) -> u8 {
     let Some(job) = arguments.value("job") else { return coordinator::run(arguments) };
     match arguments.subcommand.options.iter().find(|it| it.long != "job" && arguments.has(it.long)) {
         Some(other) => told(&format!("--job excludes --{}", other.long)),
-        None => proxy::enter(job, &arguments.operands).unwrap_or_else(|why| told(&why)),
+        None => proxy::enter(job, &arguments.operands),
     }
 }
 

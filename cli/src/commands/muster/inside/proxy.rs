@@ -21,14 +21,18 @@ const ANY_STEP: &str = "any";
 const SRUN_OPTIONS: &str =
     "--job-name=muster-proxy --quiet --overlap --nodes=1 --ntasks=1 --mem=0 --cpu-bind=none --mpi=none --export=ALL";
 
-/// `target`: `JOB` or `JOB.STEP`. Returns only on failure.
-pub(super) fn enter(target: &str, words: &[&str]) -> Result<u8, String> {
+/// `target`: `JOB` or `JOB.STEP`. Returns only on failure, with the exit code.
+pub(super) fn enter(target: &str, words: &[&str]) -> u8 {
+    let program = match own_program() {
+        Ok(program) => program,
+        Err(why) => return told(&why),
+    };
     let (job, step) = target.split_once('.').unwrap_or((target, ANY_STEP));
     let mut command = outer_command("srun").into_std();
     command.envs(std::env::var_os("SLURM_TIME_FORMAT").map(|format| ("SLURM_TIME_FORMAT", format)));
     command.args(SRUN_OPTIONS.split(' ')).arg(format!("--jobid={job}"));
-    command.arg(own_program()?).args([SUBCOMMAND, step]).args(words);
-    Err(failure_at("srun".as_ref())(command.exec()))
+    command.arg(program).args([SUBCOMMAND, step]).args(words);
+    told(&failure_at("srun".as_ref())(command.exec()))
 }
 
 /// The part on the node. The operands are the step and the command.

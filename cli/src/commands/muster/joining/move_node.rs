@@ -16,7 +16,7 @@ use super::super::command_line::{Arguments, Subcommand, flag};
 use super::super::links::{failure_at, is_same_file};
 use super::super::{REPORTER, env, shared_files};
 use super::join::{NAME, TOKEN_FILE, enroll, token_of};
-use super::system::{Service, System, renamed_conf};
+use super::system::{CommandError, Service, System, renamed_conf};
 use super::unit::{NODED, SLURMD};
 use super::{confirm, report};
 use crate::commands::diversions::{self, USUAL};
@@ -130,7 +130,7 @@ fn move_back(arguments: &Arguments<'_>) -> Result<String, String> {
         fs::remove_file(PROFILE).map_err(failure_at(PROFILE.as_ref()))?;
     }
     // The node is still drained in Slurm.
-    let resumed = SLURMD.start(false).and_then(|()| prepare(&System::slurm()?, &node, fault.as_deref()));
+    let resumed = SLURMD.start(false).and_then(|()| Ok(prepare(&System::slurm()?, &node, fault.as_deref())?));
     resumed.map_err(|why| {
         format!("{why}{}", fault.map(|it| format!("\nDrain {node} in Slurm: it is broken ({it})")).unwrap_or_default())
     })?;
@@ -173,7 +173,7 @@ fn empty(old: &System, node: &str, waits: bool, steps: fn() -> Vec<String>) -> R
 }
 
 /// A broken node stays out of service in the `new` system too.
-fn prepare(new: &System, node: &str, fault: Option<&str>) -> Result<(), String> {
+fn prepare(new: &System, node: &str, fault: Option<&str>) -> Result<(), CommandError> {
     match (fault, new.service_of(node)?) {
         (Some(reason), _) => new.drain(node, reason),
         (None, Service::Left) => new.resume(node),

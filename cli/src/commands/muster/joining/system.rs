@@ -1,6 +1,7 @@
 //! Slurm or Muster, as far as the move of a node needs it. Both have the same commands.
 
 use std::ffi::OsString;
+use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
@@ -12,9 +13,8 @@ use tokio::process::Command;
 use tokio::time::timeout;
 
 use super::super::import::nodes::{LEFT_TO_MUSTER, SILENT, first_reason};
-use super::super::links::failure_at;
 use crate::commands::diversions::{DIVERTED, USUAL, is_musters};
-use crate::connect::block_on;
+use crate::connect::{block_on, os_error};
 
 /// Longer than the commands of both systems wait for a controller.
 const ANSWER_WITHIN: Duration = Duration::from_secs(120);
@@ -38,24 +38,42 @@ pub(super) enum Service {
     Broken(String),
 }
 
+/// Why a command of one of the two systems gave no result. `line` names the system and the command.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum CommandError {
+    #[error("Slurm's scontrol is not in PATH")]
+    NoSlurm,
+    #[error("{}: {}", program.display(), os_error(cause))]
+    NotStarted { program: PathBuf, cause: io::Error },
+    #[error("{line} has not answered")]
+    NoAnswer { line: String },
+    #[error("{line} failed: {stderr}")]
+    Failed { line: String, stderr: String },
+}
+
+impl From<CommandError> for String {
+    fn from(error: CommandError) -> Self {
+        error.to_string()
+    }
+}
+
 impl System {
     pub(super) fn muster() -> Self {
         Self { name: "Muster", reason: LEFT_TO_SLURM, folder: None, conf: Some(Home::of_host().conf_copy().into()) }
     }
 
-    pub(super) fn slurm() -> Result<Self, String> {
+    pub(super) fn slurm() -> Result<Self, CommandError> {
         let path = std::env::var_os("PATH").unwrap_or_default();
         let mut folders =
             [PathBuf::from(DIVERTED)].into_iter().chain(std::env::split_paths(&path)).chain([USUAL.into()]);
         let is_slurms = |scontrol: PathBuf| scontrol.is_file() && !is_musters(&scontrol);
-        let folder =
-            folders.find(|folder| is_slurms(folder.join("scontrol"))).ok_or("Slurm's scontrol is not in PATH")?;
+        let folder = folders.find(|folder| is_slurms(folder.join("scontrol"))).ok_or(CommandError::NoSlurm)?;
         let conf = std::env::var_os("SLURM_CONF").filter(|path| Path::new(path) != Home::of_host().conf_copy());
         let conf = conf.or_else(|| renamed_conf().map(Into::into));
         Ok(Self { name: "Slurm", reason: LEFT_TO_MUSTER, folder: Some(folder), conf })
     }
 
-    pub(super) fn service_of(&self, node: &str) -> Result<Service, String> {
+    pub(super) fn service_of(&self, node: &str) -> Result<Service, CommandError> {
         let listed = self.run(&["sinfo", "--all", "--noheader", "--Node", "--nodes", node, "--format", "%T %E"])?;
         let (state, reason) = listed.lines().next().and_then(|line| line.split_once(' ')).unwrap_or_default();
         let is_out = ["drain", "down", "fail", "inval"].iter().any(|word| state.starts_with(word));
@@ -67,27 +85,27 @@ impl System {
     }
 
     /// Gives the node no further jobs, so that the other system can take it.
-    pub(super) fn leave(&self, node: &str) -> Result<(), String> {
+    pub(super) fn leave(&self, node: &str) -> Result<(), CommandError> {
         self.drain(node, self.reason)
     }
 
-    pub(super) fn drain(&self, node: &str, reason: &str) -> Result<(), String> {
+    pub(super) fn drain(&self, node: &str, reason: &str) -> Result<(), CommandError> {
         self.run(&["scontrol", "update", &format!("NodeName={node}"), "State=DRAIN", &format!("Reason={reason}")])
             .map(drop)
     }
 
-    pub(super) fn resume(&self, node: &str) -> Result<(), String> {
+    pub(super) fn resume(&self, node: &str) -> Result<(), CommandError> {
         self.run(&["scontrol", "update", &format!("NodeName={node}"), "State=RESUME"]).map(drop)
     }
 
     /// A job is listed until its epilog has ended.
-    pub(super) fn jobs_on(&self, node: &str) -> Result<Vec<String>, String> {
+    pub(super) fn jobs_on(&self, node: &str) -> Result<Vec<String>, CommandError> {
         let listed = self.run(&["squeue", "--all", "--noheader", "--nodelist", node, "--format", "%i"])?;
         Ok(listed.lines().map(str::to_owned).collect())
     }
 
     /// Whether it would call its `SuspendProgram` for the node, as Slurm does for a drained one too.
-    pub(super) fn may_switch_off(&self, node: &str) -> Result<bool, String> {
+    pub(super) fn may_switch_off(&self, node: &str) -> Result<bool, CommandError> {
         let config = self.run(&["scontrol", "show", "config"])?;
         let setting = |key: &str| {
             let value = config.lines().find_map(|line| line.strip_prefix(key)?.trim_start().strip_prefix('='))?;
@@ -99,7 +117,7 @@ impl System {
         Ok(setting("SuspendProgram").is_some() && !is_excluded)
     }
 
-    fn run(&self, words: &[&str]) -> Result<String, String> {
+    fn run(&self, words: &[&str]) -> Result<String, CommandError> {
         let program = self.folder.as_ref().map_or_else(|| "/proc/self/exe".into(), |folder| folder.join(words[0]));
         let mut command = Command::new(&program);
         // Variables such as SQUEUE_USERS would hide jobs.
@@ -109,10 +127,13 @@ impl System {
             command.envs(std::env::var_os(name).map(|value| (name, value)));
         }
         let line = format!("{}'s {}", self.name, words.join(" "));
-        let output = block_on(async { timeout(ANSWER_WITHIN, command.output()).await });
-        let output = output.map_err(|_| format!("{line} has not answered"))?.map_err(failure_at(&program))?;
+        let Ok(output) = block_on(async { timeout(ANSWER_WITHIN, command.output()).await }) else {
+            return Err(CommandError::NoAnswer { line });
+        };
+        let output = output.map_err(|cause| CommandError::NotStarted { program, cause })?;
         if !output.status.success() {
-            return Err(format!("{line} failed: {}", String::from_utf8_lossy(&output.stderr).trim_end()));
+            let stderr = String::from_utf8_lossy(&output.stderr).trim_end().to_owned();
+            return Err(CommandError::Failed { line, stderr });
         }
         Ok(String::from_utf8_lossy(&output.stdout).into_owned())
     }
