@@ -302,11 +302,19 @@ impl Net for ObservedNet {
 /// # Panics
 /// When the kernel gives no event queue, without which nothing can be done.
 pub(crate) fn block_on<T>(work: impl Future<Output = T>) -> T {
+    let mut work = Box::pin(work);
+    let mut result = None;
+    run_to_end(&mut |context| work.as_mut().poll(context).map(|value| result = Some(value)));
+    result.expect("the future has ended")
+}
+
+/// It is not generic, because tokio's loop would be compiled anew for each of a hundred types of future.
+fn run_to_end(poll: &mut dyn FnMut(&mut std::task::Context<'_>) -> std::task::Poll<()>) {
     static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.expect("the kernel gives every process an event queue")
     });
-    RUNTIME.block_on(work)
+    RUNTIME.block_on(std::future::poll_fn(poll));
 }
 
 #[cfg(test)]
