@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::state::JobState;
+use muster_dialect::tres::SHARD;
 use muster_proto::durable::{Attempt, EndCause, HoldKind, Request, Sharing};
 
 use super::job::Job;
@@ -131,9 +132,13 @@ pub(super) fn job_gres(job: &Job) -> Value<'_> {
     for gres in
         job.shown_attempt().iter().flat_map(|it| &it.allocation).flat_map(|it| &it.nodes).flat_map(|it| &it.gres)
     {
-        *counts.entry(format!("{}:{}", gres.name, gres.r#type)).or_insert(0) += gres.count;
+        // The lines of the nodes leave out a type that shards have only from their GPUs.
+        let typed = format!("{}:{}:", gres.name, gres.r#type);
+        let shows_type = gres.name != SHARD || job.info.details.iter().any(|line| line.gres.contains(&typed));
+        let kind = if shows_type { typed.trim_end_matches(':') } else { SHARD };
+        *counts.entry(kind.to_owned()).or_insert(0) += gres.count;
     }
-    let items: Vec<_> = counts.iter().map(|(kind, count)| format!("{}:{count}", kind.trim_end_matches(':'))).collect();
+    let items: Vec<_> = counts.iter().map(|(kind, count)| format!("{kind}:{count}")).collect();
     made(items.join(","))
 }
 
