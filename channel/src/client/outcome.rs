@@ -1,5 +1,6 @@
 //! The outcome of one try, and of a whole call.
 
+use std::error::Error as _;
 use std::time::Duration;
 
 use muster_proto::wire::{Age, Failure, NotLeader, Reply, reply};
@@ -81,6 +82,8 @@ impl Outcome {
     /// The same for a call that failed without a reply.
     pub(super) fn of_status(status: &Status) -> Result<Self, CallError> {
         match status.code() {
+            // HTTP/2 has closed the connection, as it does after many cancelled streams. That is no answer to this request.
+            Code::ResourceExhausted if status.source().is_some() => Ok(Self::Silent),
             Code::OutOfRange | Code::ResourceExhausted | Code::InvalidArgument | Code::Unimplemented => {
                 let message = status.message().into();
                 Err(CallError::Refused(Failure { error: u32::MAX, message, ..Failure::default() }))
@@ -112,4 +115,20 @@ impl Outcome {
 /// The error of a controller that cannot check credentials. Its message is the controller's reason.
 pub(super) fn unable(hint: NotLeader) -> CallError {
     CallError::Refused(Failure { error: AUTHENTICATION_ERROR, message: hint.why, ..Failure::default() })
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io;
+    use std::sync::Arc;
+
+    use super::*;
+
+    #[test]
+    fn a_request_on_a_connection_that_http2_has_closed_is_repeated() {
+        let mut status = Status::resource_exhausted("h2 protocol error: http2 error");
+        assert!(matches!(Outcome::of_status(&status), Err(CallError::Refused(_))));
+        status.set_source(Arc::new(io::Error::other("too_many_resets")));
+        assert!(matches!(Outcome::of_status(&status), Ok(Outcome::Silent)));
+    }
 }
