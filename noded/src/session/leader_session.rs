@@ -14,6 +14,7 @@ use tokio::time::{Instant, timeout_at};
 use tonic::Streaming;
 use tracing::{debug, info, warn};
 
+use super::backoff::Backoff;
 use super::controller_list::ControllerList;
 use super::hello::Introduction;
 use super::opening::{HELLO_MAX, NextSession, SessionEnd, UP_WAITING_MAX};
@@ -80,6 +81,7 @@ impl LeaderSession {
         let mut list = ControllerList::new(self.introduction.settings.controllers.clone());
         let routing = Routing::new(self.introduction.settings.clone(), self.introduction.platform.clone());
         let mut next_route: Option<Route> = None;
+        let mut backoff = Backoff::default();
         loop {
             let in_force = self.introduction.settings.controllers_in_force();
             let is_named_leader = next.is_some();
@@ -88,11 +90,17 @@ impl LeaderSession {
                 routing.finder().direct(&address)
             });
             let address = route.address.clone();
+            let began = Instant::now();
             let mut end = self.run(route, &routing, hello_max, &mut summons, &mut next_session).await;
             if is_named_leader && matches!(end, SessionEnd::Unreachable(_)) {
                 end = self.relay_to(&address, &routing, &mut summons).await.unwrap_or(end);
             }
-            let mut spread_ms = 0;
+            let mut spread_ms = match end {
+                SessionEnd::Unreachable(_) | SessionEnd::Silent => {
+                    backoff.after_failure(began.elapsed(), routing.asked_wait()).as_millis() as u64
+                }
+                _ => 0,
+            };
             hello_max = match end {
                 SessionEnd::Silent => (hello_max * 2).min(HELLO_MAX),
                 _ => HELLO,
@@ -103,7 +111,7 @@ impl LeaderSession {
                     (redirects, turn) = (0, random.next_u64() as usize);
                     info!("session with {address} ended");
                     list.note_session(in_force, &address);
-                    (pause, last_error) = (PAUSE_FIRST_MS, String::new());
+                    (pause, last_error, backoff) = (PAUSE_FIRST_MS, String::new(), Backoff::default());
                     spread_ms = if self.introduction.has_news() { 0 } else { next_session.spread_ms.into() };
                 }
                 SessionEnd::Redirected(leader) => {

@@ -6,6 +6,7 @@
 //!
 //! If the node cannot reach the leader, a follower relays the connection.
 
+mod backoff;
 mod config_changes;
 mod config_copy;
 mod controller_list;

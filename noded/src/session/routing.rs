@@ -49,6 +49,10 @@ impl Routing {
         self.pace().asked_wait = wait;
     }
 
+    pub(super) fn asked_wait(&self) -> Duration {
+        self.pace().asked_wait
+    }
+
     pub(super) fn on_heartbeat_answered(&self) {
         self.answered.notify_one();
     }
