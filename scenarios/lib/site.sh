@@ -38,8 +38,13 @@ start_site() {
 }
 
 # The scenarios of commands and steps take the path of users at a site. SCENARIO_TLS=no is for one whose daemons have no
-# certificates, or whose client has no TLS.
-uses_tls() { [[ ${SCENARIO_TLS:-} != no && $SCENARIO_FOLDER =~ ^(steps|policy|reports)$ ]]; }
+# certificates, or whose client has no TLS. SCENARIO_TLS=yes is for a script in another folder.
+uses_tls() {
+  case ${SCENARIO_TLS:-} in
+    '') [[ $SCENARIO_FOLDER =~ ^(steps|policy|reports)$ ]] ;;
+    *) [ "$SCENARIO_TLS" = yes ] ;;
+  esac
+}
 
 # Everything is in memory, and readable for the users wherever the programs were built.
 make_directory() {
