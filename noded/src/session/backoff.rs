@@ -9,8 +9,8 @@ use std::time::Duration;
 const SLOW_FAILURE: Duration = Duration::from_secs(1);
 /// The spread doubles up to so many times the wait that the controllers have asked for.
 const ASKED_WAITS_MAX: u32 = 4;
-/// A fifth of the default `SlurmdTimeout`. The leader calls the nodes that have jobs, which ends their pause.
-const SPREAD_MAX: Duration = Duration::from_secs(60);
+/// The longest spread, in heartbeat intervals. They follow `SlurmdTimeout`, so no node is lost because of its own pause.
+const HEARTBEATS_MAX: u32 = 2;
 
 /// See the module.
 #[derive(Default)]
@@ -22,11 +22,11 @@ impl Backoff {
     /// Returns the time within which the node tries again, after a try that has failed and took `took`.
     ///
     /// `asked_wait`: how long the leader needs for all nodes. In a small cluster it is nearly zero, and so is the result.
-    pub(super) fn after_failure(&mut self, took: Duration, asked_wait: Duration) -> Duration {
+    pub(super) fn after_failure(&mut self, took: Duration, asked_wait: Duration, heartbeat: Duration) -> Duration {
         if took < SLOW_FAILURE {
             return Duration::ZERO;
         }
-        self.spread = (self.spread * 2).clamp(asked_wait, asked_wait * ASKED_WAITS_MAX).min(SPREAD_MAX);
+        self.spread = (self.spread * 2).clamp(asked_wait, asked_wait * ASKED_WAITS_MAX).min(heartbeat * HEARTBEATS_MAX);
         self.spread
     }
 }
@@ -38,13 +38,19 @@ mod tests {
     fn spreads_ms(took_ms: u64, asked_wait_ms: u64) -> [u128; 4] {
         let mut backoff = Backoff::default();
         let (took, asked_wait) = (Duration::from_millis(took_ms), Duration::from_millis(asked_wait_ms));
-        [(); 4].map(|()| backoff.after_failure(took, asked_wait).as_millis())
+        [(); 4].map(|()| backoff.after_failure(took, asked_wait, Duration::from_secs(30)).as_millis())
     }
 
     #[test]
     fn many_nodes_spread_their_tries_further_after_each_time_out() {
         assert_eq!(spreads_ms(2_000, 2_000), [2_000, 4_000, 8_000, 8_000]);
         assert_eq!(spreads_ms(2_000, 20_000), [20_000, 40_000, 60_000, 60_000]);
+    }
+
+    #[test]
+    fn a_short_slurmd_timeout_shortens_the_pause() {
+        let [took, asked_wait, heartbeat] = [2, 20, 1].map(Duration::from_secs);
+        assert_eq!(Backoff::default().after_failure(took, asked_wait, heartbeat), Duration::from_secs(2));
     }
 
     #[test]

@@ -97,7 +97,7 @@ impl LeaderSession {
             }
             let mut spread_ms = match end {
                 SessionEnd::Unreachable(_) | SessionEnd::Silent => {
-                    backoff.after_failure(began.elapsed(), routing.asked_wait()).as_millis() as u64
+                    backoff.after_failure(began.elapsed(), routing.asked_wait(), routing.heartbeat()).as_millis() as u64
                 }
                 _ => 0,
             };

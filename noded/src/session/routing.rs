@@ -53,6 +53,10 @@ impl Routing {
         self.pace().asked_wait
     }
 
+    pub(super) fn heartbeat(&self) -> Duration {
+        self.pace().heartbeat
+    }
+
     pub(super) fn on_heartbeat_answered(&self) {
         self.answered.notify_one();
     }
