@@ -5,11 +5,15 @@
 
 use std::time::Duration;
 
+use muster_dialect::conf::HEARTBEAT_MS_MAX;
+
 /// A controller that is merely down refuses a connection sooner than this.
 const SLOW_FAILURE: Duration = Duration::from_secs(1);
 /// The spread doubles up to so many times the wait that the controllers have asked for.
 const ASKED_WAITS_MAX: u32 = 4;
-/// The longest spread, in heartbeat intervals. They follow `SlurmdTimeout`, so no node is lost because of its own pause.
+/// A fifth of the default `SlurmdTimeout`. The leader calls the nodes that have jobs, which ends their pause.
+const SPREAD_MAX: Duration = Duration::from_secs(60);
+/// The longest spread, in heartbeat intervals, if a short `SlurmdTimeout` or lease has shortened them.
 const HEARTBEATS_MAX: u32 = 2;
 
 /// See the module.
@@ -26,7 +30,9 @@ impl Backoff {
         if took < SLOW_FAILURE {
             return Duration::ZERO;
         }
-        self.spread = (self.spread * 2).clamp(asked_wait, asked_wait * ASKED_WAITS_MAX).min(heartbeat * HEARTBEATS_MAX);
+        let is_shortened = heartbeat < Duration::from_millis(HEARTBEAT_MS_MAX.into());
+        let longest = if is_shortened { heartbeat * HEARTBEATS_MAX } else { SPREAD_MAX };
+        self.spread = (self.spread * 2).clamp(asked_wait, asked_wait * ASKED_WAITS_MAX).min(longest);
         self.spread
     }
 }
@@ -38,7 +44,7 @@ mod tests {
     fn spreads_ms(took_ms: u64, asked_wait_ms: u64) -> [u128; 4] {
         let mut backoff = Backoff::default();
         let (took, asked_wait) = (Duration::from_millis(took_ms), Duration::from_millis(asked_wait_ms));
-        [(); 4].map(|()| backoff.after_failure(took, asked_wait, Duration::from_secs(30)).as_millis())
+        [(); 4].map(|()| backoff.after_failure(took, asked_wait, Duration::from_secs(5)).as_millis())
     }
 
     #[test]
