@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use tokio::io::AsyncWriteExt;
+use tokio::time::timeout;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
@@ -42,14 +43,11 @@ pub fn dial_for_relays(platform: &Platform, address: &str, connect_timeout: Dura
 
 /// As [`dial`], but a silent peer is detected within twice `keep_alive`. `opened`: the first connection, if there is one already.
 pub(super) fn dial_with_keep_alive(
-    platform: &Platform,
-    address: &str,
-    connect_timeout: Duration,
+    connect: Connector,
     keep_alive: Duration,
     mut opened: Option<BoxStream>,
     received: ReadCount,
 ) -> Channel {
-    let connect = connector(platform, address, connect_timeout);
     lazy_channel(&endpoint(keep_alive), move || {
         let connecting: Connecting = match opened.take() {
             Some(stream) => Box::pin(std::future::ready(Ok(stream))),
@@ -70,13 +68,24 @@ pub(super) fn channel_over(stream: BoxStream, keep_alive: Duration) -> Channel {
 }
 
 type Connecting = BoxFuture<'static, io::Result<BoxStream>>;
+pub(super) type Connector = Box<dyn Fn() -> Connecting + Send>;
 
-fn connector(platform: &Platform, address: &str, limit: Duration) -> impl Fn() -> Connecting + Send + use<> {
+/// `limit` is for the connection and its handshake together.
+pub(super) fn connector(platform: &Platform, address: &str, limit: Duration) -> Connector {
     let (net, address) = (platform.net.clone(), address.to_owned());
-    move || {
+    Box::new(move || {
         let (connecting, address) = (net.connect(&address), address.clone());
         Box::pin(async move { connect_within(limit, &address, connecting).await })
-    }
+    })
+}
+
+/// As [`connector`], but a host that has accepted the connection within `limit` gets `patience` more for the handshake.
+pub(super) fn patient_connector(platform: &Platform, address: &str, limit: Duration, patience: Duration) -> Connector {
+    let (net, address) = (platform.net.clone(), address.to_owned());
+    Box::new(move || {
+        let connecting = net.connect_if_accepted(&address, limit);
+        Box::pin(async move { timeout(limit + patience, connecting).await? })
+    })
 }
 
 fn endpoint(keep_alive: Duration) -> Endpoint {

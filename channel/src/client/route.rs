@@ -14,7 +14,7 @@ use muster_proto::wire::{NotLeader, Padding, RelayTarget};
 use tokio::time::{Instant, sleep, timeout};
 use tonic::transport::Channel;
 
-use super::dial::{DAEMON_KEEP_ALIVE, channel_over, dial_with_keep_alive};
+use super::dial::{Connector, DAEMON_KEEP_ALIVE, channel_over, connector, dial_with_keep_alive, patient_connector};
 use super::transport::CONNECT;
 use crate::names::Names;
 use crate::network::{BoxStream, RELAY_MESSAGE_BYTES_MAX, ReadCount, Tunnel};
@@ -74,10 +74,20 @@ impl RouteFinder {
         self.direct_over(address, None)
     }
 
+    /// As [`RouteFinder::direct`], for a caller that comes with thousands of others. A silent host is given up as soon, but one that
+    /// has accepted the connection gets `patience` for its handshake.
+    pub fn direct_with_patience(&self, address: &str, patience: Duration) -> Route {
+        self.direct_by(address, patient_connector(&self.platform, address, CONNECT, patience), None)
+    }
+
     /// `opened`: its first connection, if there is one already.
     pub(super) fn direct_over(&self, address: &str, opened: Option<BoxStream>) -> Route {
+        self.direct_by(address, connector(&self.platform, address, CONNECT), opened)
+    }
+
+    fn direct_by(&self, address: &str, connect: Connector, opened: Option<BoxStream>) -> Route {
         let received = ReadCount::default();
-        let channel = dial_with_keep_alive(&self.platform, address, CONNECT, self.keep_alive, opened, received.clone());
+        let channel = dial_with_keep_alive(connect, self.keep_alive, opened, received.clone());
         Route { address: address.to_owned(), channel, relay: None, received }
     }
 

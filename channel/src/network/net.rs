@@ -10,6 +10,7 @@ use muster_proto::wire::knocked::Answer;
 use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
 
+use super::connect_within;
 use crate::peers::identity::ExpectedPeer;
 use crate::peers::peer::Peer;
 
@@ -39,6 +40,11 @@ pub(crate) fn unused_server_name() -> ServerName<'static> {
 pub trait Net: Send + Sync + 'static {
     /// Opens a connection. The caller limits the time.
     fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxStream>>;
+    /// As [`Net::connect`], but fails if the host has not accepted the connection within `limit`. A TLS handshake may take longer.
+    fn connect_if_accepted(&self, address: &str, limit: Duration) -> BoxFuture<'static, io::Result<BoxStream>> {
+        let (connecting, address) = (self.connect(address), address.to_owned());
+        Box::pin(async move { connect_within(limit, &address, connecting).await })
+    }
     /// Protects a connection that was opened in another way, as [`Net::connect`] protects its own.
     fn secure(&self, stream: BoxStream) -> BoxFuture<'static, io::Result<BoxStream>> {
         Box::pin(std::future::ready(Ok(stream)))

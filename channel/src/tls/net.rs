@@ -2,6 +2,7 @@
 
 use std::io;
 use std::sync::Arc;
+use std::time::Duration;
 
 use rustls::ClientConfig;
 use thiserror::Error;
@@ -37,6 +38,12 @@ impl Net for TlsNet {
         Box::pin(async move { net.secure(connecting.await?).await })
     }
 
+    fn connect_if_accepted(&self, address: &str, limit: Duration) -> BoxFuture<'static, io::Result<BoxStream>> {
+        let connecting = self.inner.connect_if_accepted(address, limit);
+        let net = self.clone();
+        Box::pin(async move { net.secure(connecting.await?).await })
+    }
+
     fn secure(&self, stream: BoxStream) -> BoxFuture<'static, io::Result<BoxStream>> {
         if !self.tls.dials() {
             return Box::pin(std::future::ready(Ok(stream)));
@@ -65,19 +72,11 @@ impl Net for TlsNet {
         }
     }
 
-    fn probe_port(
-        &self,
-        address: &str,
-        within: std::time::Duration,
-    ) -> BoxFuture<'static, Option<Result<(), io::ErrorKind>>> {
+    fn probe_port(&self, address: &str, within: Duration) -> BoxFuture<'static, Option<Result<(), io::ErrorKind>>> {
         self.inner.probe_port(address, within)
     }
 
-    fn knock(
-        &self,
-        address: &str,
-        within: std::time::Duration,
-    ) -> BoxFuture<'static, muster_proto::wire::knocked::Answer> {
+    fn knock(&self, address: &str, within: Duration) -> BoxFuture<'static, muster_proto::wire::knocked::Answer> {
         self.inner.knock(address, within)
     }
 

@@ -4,6 +4,7 @@
 
 mod authority;
 mod blocking;
+mod patience;
 mod server;
 
 use std::path::Path;
