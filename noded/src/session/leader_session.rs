@@ -10,27 +10,14 @@ use muster_proto::wire::{
     FencingToken, FromNode, Knock, Knocked, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
 };
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Streaming;
-use tracing::{debug, info, warn};
 
-use super::backoff::Backoff;
-use super::controller_list::ControllerList;
 use super::hello::Introduction;
-use super::opening::{HELLO_MAX, NextSession, SessionEnd, UP_WAITING_MAX};
-use super::routing::{Routing, end_for};
+use super::opening::{NextSession, SessionEnd, UP_WAITING_MAX};
+use super::routing::{Routing, SILENT_BEATS_MAX, end_for};
+use super::search::{Search, Try};
 
-/// How long a controller may take to answer the Hello, unless it asks for more. This time doubles after each silence.
-const HELLO: Duration = Duration::from_secs(5);
-const PAUSE_FIRST_MS: u64 = 20;
-/// Longest pause between two tries to reach a leader.
-const PAUSE_MAX_MS: u64 = 2_000;
-/// After a refusal that only an administrator can mend, for example because another machine has this node's name.
-const PAUSE_REFUSED_MS: u64 = 10_000;
-/// Heartbeat intervals without a message after which the session is closed.
-const SILENT_BEATS_MAX: u32 = 4;
-/// Every so many redirects in a row, there is a line in the log.
-const REDIRECTS_LOGGED: u32 = 10;
 /// Heartbeat interval if the leader names none, milliseconds.
 const HEARTBEAT_DEFAULT_MS: u32 = 5_000;
 
@@ -68,101 +55,35 @@ pub(crate) struct LeaderSession {
 impl LeaderSession {
     /// Runs until the node agent ends.
     pub(crate) async fn session_loop(self) {
-        let random = &self.introduction.platform.random;
-        // The first controller is the most likely leader.
-        let mut turn = 0usize;
-        let mut pause = PAUSE_FIRST_MS;
-        let mut next = None;
-        let mut last_error = String::new();
-        let mut redirects = 0u32;
-        let mut hello_max = HELLO;
+        let Introduction { settings, platform, .. } = &self.introduction;
         let mut summons = self.summons.clone();
         let mut next_session = NextSession::default();
-        let mut list = ControllerList::new(self.introduction.settings.controllers.clone());
-        let routing = Routing::new(self.introduction.settings.clone(), self.introduction.platform.clone());
-        let mut next_route: Option<Route> = None;
-        let mut backoff = Backoff::default();
+        let mut search = Search::new(settings.controllers.clone(), platform.random.clone());
+        let routing = Routing::new(settings.clone(), platform.clone());
         loop {
-            let in_force = self.introduction.settings.controllers_in_force();
-            let is_named_leader = next.is_some();
-            let route = next_route.take().unwrap_or_else(|| {
-                let address = next.take().unwrap_or_else(|| list.nth(&in_force, turn));
-                routing.finder().direct(&address)
-            });
+            let in_force = settings.controllers_in_force();
+            let Try { route, patience, is_named_leader } = search.next_try(&in_force, &routing);
             let address = route.address.clone();
-            let began = Instant::now();
-            let mut end = self.run(route, &routing, hello_max, &mut summons, &mut next_session).await;
+            let mut end = self.run(route, &routing, patience, &mut summons, &mut next_session).await;
             if is_named_leader && matches!(end, SessionEnd::Unreachable(_)) {
                 end = self.relay_to(&address, &routing, &mut summons).await.unwrap_or(end);
             }
-            let mut spread_ms = match end {
-                SessionEnd::Unreachable(_) | SessionEnd::Silent => {
-                    backoff.after_failure(began.elapsed(), routing.asked_wait(), routing.heartbeat()).as_millis() as u64
-                }
+            let spread_ms = match &end {
+                SessionEnd::AgentGone => return,
+                SessionEnd::Closed if !self.introduction.has_news() => next_session.spread_ms.into(),
                 _ => 0,
             };
-            hello_max = match end {
-                SessionEnd::Silent => (hello_max * 2).min(HELLO_MAX),
-                _ => HELLO,
-            };
-            match end {
-                SessionEnd::AgentGone => return,
-                SessionEnd::Closed => {
-                    (redirects, turn) = (0, random.next_u64() as usize);
-                    info!("session with {address} ended");
-                    list.note_session(in_force, &address);
-                    (pause, last_error, backoff) = (PAUSE_FIRST_MS, String::new(), Backoff::default());
-                    spread_ms = if self.introduction.has_news() { 0 } else { next_session.spread_ms.into() };
-                }
-                SessionEnd::Redirected(leader) => {
-                    // A few redirects are normal during an election. Many in a row mean that there is no leader.
-                    redirects += 1;
-                    if redirects.is_multiple_of(REDIRECTS_LOGGED) {
-                        warn!("no controller leads: {redirects} redirects in a row, the last by {address}");
-                    }
-                    next = Some(leader).filter(|leader| !leader.is_empty());
-                }
-                SessionEnd::Summoned(leader) => {
-                    info!("a new leader has called from {leader}");
-                    (next, pause) = (Some(leader), PAUSE_FIRST_MS);
-                    continue;
-                }
-                SessionEnd::Rerouted(route) => {
-                    match &route.relay {
-                        Some(relay) => {
-                            warn!("the leader {address} does not answer directly: {relay} relays the session")
-                        }
-                        None => info!("the leader {address} answers directly again"),
-                    }
-                    next_route = Some(route);
-                    continue;
-                }
-                SessionEnd::Silent => {
-                    warn!("Unable to register with controller {address}: no answer in time");
-                }
-                SessionEnd::Unreachable(why) | SessionEnd::Failed(why) if why == last_error => {
-                    debug!("{address}: {why}");
-                }
-                SessionEnd::Unreachable(why) | SessionEnd::Failed(why) => {
-                    warn!("Unable to register with controller {address}: {why}");
-                    last_error = why;
-                }
-                SessionEnd::Refused(refused) => {
-                    warn!("Registration refused by {address}: {}", refused.why);
-                    if refused.boot_over && self.events.send(SessionEvent::BootOver).await.is_err() {
-                        return;
-                    }
-                    pause = PAUSE_REFUSED_MS;
+            let is_boot_over = matches!(&end, SessionEnd::Refused(refused) if refused.boot_over);
+            let needs_pause = search.on_end(end, &address, in_force);
+            if is_boot_over && self.events.send(SessionEvent::BootOver).await.is_err() {
+                return;
+            }
+            if needs_pause {
+                let called = timeout(search.next_pause(spread_ms), self.summoned(&mut summons, |_, _| true)).await;
+                if let Ok(leader) = called {
+                    search.on_leader_named(leader);
                 }
             }
-            if next.is_none() {
-                turn = turn.wrapping_add(1);
-            }
-            let rest = Duration::from_millis(pause / 2 + random.below(pause + spread_ms));
-            if let Ok(leader) = tokio::time::timeout(rest, self.summoned(&mut summons, |_, _| true)).await {
-                next = Some(leader);
-            }
-            pause = (pause * 2).clamp(PAUSE_FIRST_MS, PAUSE_MAX_MS);
         }
     }
 
@@ -202,14 +123,14 @@ impl LeaderSession {
         &self,
         route: Route,
         routing: &Routing,
-        hello_max: Duration,
+        patience: Duration,
         summons: &mut watch::Receiver<Summons>,
         next: &mut NextSession,
     ) -> SessionEnd {
         let mut hardware = self.introduction.settings.config_follower.as_ref().map(|follower| follower.hardware());
         let opened = tokio::select! {
             biased;
-            opened = self.introduction.open(&route, routing, hello_max, next) => opened,
+            opened = self.introduction.open(&route, routing, patience, next) => opened,
             leader = self.summoned(summons, |_, leader| leader.leader_address != route.address) => {
                 return SessionEnd::Summoned(leader);
             }

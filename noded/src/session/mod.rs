@@ -6,7 +6,6 @@
 //!
 //! If the node cannot reach the leader, a follower relays the connection.
 
-mod backoff;
 mod config_changes;
 mod config_copy;
 mod controller_list;
@@ -14,6 +13,7 @@ mod hello;
 mod leader_session;
 mod opening;
 mod routing;
+mod search;
 mod witnesses;
 
 pub use config_changes::change_config;

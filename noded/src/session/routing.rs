@@ -6,12 +6,15 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use muster_channel::{NoRoute, Platform, Route, RouteFinder, STALL};
+use muster_dialect::conf::HEARTBEAT_MS_MAX;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::opening::SessionEnd;
 use crate::settings::Settings;
 
+/// Heartbeat intervals without a message after which the session is closed. They are at most half of a lease.
+pub(super) const SILENT_BEATS_MAX: u32 = 4;
 /// Heartbeat intervals between two tries of the direct path, on average.
 const BEATS_BETWEEN_DIRECT_TRIES: u32 = 2;
 
@@ -35,13 +38,15 @@ struct Pace {
 impl Pace {
     /// How long a connection may stall before a relay is tried beside it.
     fn patience(self) -> Duration {
-        STALL.min(self.heartbeat).max(self.asked_wait)
+        let queued = self.asked_wait.min(self.heartbeat * SILENT_BEATS_MAX);
+        STALL.min(self.heartbeat).max(queued)
     }
 }
 
 impl Routing {
     pub(super) fn new(settings: Arc<Settings>, platform: Platform) -> Self {
-        let pace = Mutex::new(Pace { asked_wait: Duration::ZERO, heartbeat: STALL });
+        let heartbeat = Duration::from_millis(HEARTBEAT_MS_MAX.into());
+        let pace = Mutex::new(Pace { asked_wait: Duration::ZERO, heartbeat });
         Self { settings, platform, pace, answered: Notify::new() }
     }
 
@@ -51,10 +56,6 @@ impl Routing {
 
     pub(super) fn asked_wait(&self) -> Duration {
         self.pace().asked_wait
-    }
-
-    pub(super) fn heartbeat(&self) -> Duration {
-        self.pace().heartbeat
     }
 
     pub(super) fn on_heartbeat_answered(&self) {
@@ -130,5 +131,21 @@ pub(super) fn end_for(found: Result<Route, NoRoute>) -> Option<SessionEnd> {
         Ok(route) => Some(SessionEnd::Rerouted(route)),
         Err(NoRoute::OtherLeader(leader)) => Some(SessionEnd::Redirected(leader)),
         Err(NoRoute::NotNeeded | NoRoute::NotFound) => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_queue_at_the_leader_delays_the_relay_by_at_most_half_of_a_lease() {
+        let patience_ms = |asked_ms, heartbeat_ms| {
+            let [asked_wait, heartbeat] = [asked_ms, heartbeat_ms].map(Duration::from_millis);
+            Pace { asked_wait, heartbeat }.patience().as_millis()
+        };
+        assert_eq!(patience_ms(8, 5_000), 600);
+        assert_eq!(patience_ms(20_000, 5_000), 20_000);
+        assert_eq!(patience_ms(20_000, 2_500), 10_000);
     }
 }
