@@ -7,6 +7,7 @@
 
 mod cut_link;
 mod idle;
+mod in_turn;
 mod wide_step;
 
 use std::process::Command;
@@ -28,6 +29,7 @@ use super::http;
 use super::site::Site;
 use cut_link::CutLink;
 use idle::{QuickSteps, Unreachable};
+use in_turn::InTurn;
 
 /// The size of the benchmark.
 pub(crate) struct Nodes {
@@ -190,7 +192,7 @@ fn sessions(config: &Config) -> usize {
 fn platforms(site: &Site, config: &Config, nodes: usize, cut: Option<String>) -> Result<Vec<Platform>> {
     let mut platform = Platform::real();
     if nodes > wide_step::NODES_MAX {
-        platform.net = Arc::new(Unreachable::default());
+        platform.net = Arc::new(InTurn(Arc::new(Unreachable::default())));
     }
     if let Some(address) = cut {
         platform.net = Arc::new(CutLink { net: platform.net, address });
