@@ -87,6 +87,20 @@ list_format_2_level_12() {
   ask sacct -aPX -S 2020-01-01 -o jobid,jobname,timelimit
 }
 
+# A checksum stands for the thousand steps of one job.
+list_format_2_level_13() {
+  local job
+  job=$(command sacct -anPX -S 2020-01-01 --name=many-steps -o jobid)
+  list_format_2_level_12 | grep -v "^$job\.[0-9]"
+  ask steps_checksum "$job"
+  ask sacct -aP -S 2020-01-01 -D --name=revived,signalled -o jobid,state,restarts,exitcode
+  ask node_gres d3
+}
+
+steps_checksum() { command sacct -nP -j "$1" -o jobid,state,start,end,alloctres | cksum; }
+
+node_gres() { scontrol --future show node "$1" | grep -o 'Gres=.*'; }
+
 automation_modes() { muster automation status --json | jq -c '[.paused, (.rules[] | select(.mode != "enforced") | .rule, .mode)]'; }
 
 automatic_decisions() { muster automation status --json | jq -c '.decisions[] | [.at_ms, .rule, .decision, .node, .job_id]'; }
