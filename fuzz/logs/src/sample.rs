@@ -66,6 +66,11 @@ mod tests {
         replay(12);
     }
 
+    #[test]
+    fn random_logs_give_the_rows_of_release_0_5_0() {
+        replay(13);
+    }
+
     fn replay(level: u32) {
         let file = std::fs::File::open(format!("{}/samples/level-{level}.gz", env!("CARGO_MANIFEST_DIR"))).unwrap();
         let mut bytes = Vec::new();
