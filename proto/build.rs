@@ -29,6 +29,7 @@ fn main() {
         "durable/refusal.proto",
         "durable/reservation.proto",
         "durable/row.proto",
+        "durable/run_values.proto",
         "wire/auth.proto",
         "wire/client.proto",
         "wire/joining.proto",
@@ -82,6 +83,7 @@ fn main() {
         .boxed(".muster.durable.StepProgress.first_failure")
         .boxed(".muster.durable.StepExit.first_failure")
         .boxed(".muster.durable.JobRow.recovery")
+        .boxed(".muster.durable.JobRow.run_values")
         .boxed(".muster.durable.NodeRow.fault_record")
         .boxed(".muster.durable.OutboxRow.interruption")
         .boxed(".muster.wire.ReplicaList.automation")

@@ -50,11 +50,12 @@ await 30 1 count
 expect_part "PurgeJobAfter          = 2days" "$(sacctmgr show config)"
 expect_whole
 
-sed -i '/^Purge/d' "$SLURM_CONF"
+sed -i '/^Purge/d; s/^DefMemPerCPU=100/DefMemPerCPU=700/' "$SLURM_CONF"
 must scontrol reconfigure
 expect_match 'archive/pol_archive_[^ ]*\.[0-9a-f]{16}' "$(compgen -G 'archive/*' | head -1)" "the name has a part of the cluster's id"
 for file in archive/* pol_archive_*; do must sacctmgr archive load file="$file"; done
 expect "$before" "$(history | grep -v "^$new|")"
+expect 100M "$(sacct -nXP -j "$old" -o reqmem)" "the archive has the default memory of its time"
 must sacctmgr archive load "$file"
 expect_match "Loaded 0 of [1-9][0-9]* rows" "$OUT"
 head -c -1 "$file" >short

@@ -6,10 +6,14 @@ use muster_dialect::hostlist;
 use muster_dialect::jobid::print_ids;
 use muster_dialect::step::StepId;
 use muster_model::cluster::{Job, Node};
-use muster_model::resources::{BitSet, GresFree, gres_kind};
-use muster_proto::durable::{Attempt, GresAllocation, NodeAllocation};
+use muster_model::resources::BitSet;
+use muster_proto::durable::{Attempt, GresAllocation, NodeAllocation, NodeShape};
 use muster_proto::wire::NodeDetail;
 use std::sync::Arc;
+
+use super::context::DisplayContext;
+use super::node_gres::parts_of_gpus;
+use super::run_values;
 
 /// Longest list of CPU numbers, bytes.
 const CPU_IDS_BYTES_MAX: usize = 4096;
@@ -21,7 +25,7 @@ pub(super) fn allocations(attempt: &Attempt) -> impl Iterator<Item = &NodeAlloca
     attempt.allocation.iter().flat_map(|allocation| &allocation.nodes)
 }
 
-/// The name of one of the job's nodes, also after that was deleted.
+/// The name of one of the job's nodes, also after that was deleted. The name of an index never changes.
 pub(super) fn name<'a>(nodes: &'a Nodes, job: &'a Job, index: u32) -> &'a str {
     let stored = || job.newest_attempt()?.node_names.get(&index).map(String::as_str);
     nodes.get(&index).map(|node| node.name()).or_else(stored).unwrap_or_default()
@@ -34,12 +38,13 @@ pub(super) fn fold(nodes: &Nodes, job: &Job, indices: impl Iterator<Item = u32>)
 }
 
 /// Neighbouring nodes with the same resources share a line: `Nodes=n[1-2] CPU_IDs=0-1 Mem=200 GRES=gpu:1(IDX:0)`.
-pub(super) fn details(nodes: &Nodes, job: &Job) -> Vec<NodeDetail> {
+pub(super) fn details(context: &DisplayContext, job: &Job) -> Vec<NodeDetail> {
     let Some(attempt) = job.shown_attempt() else { return Vec::new() };
-    let used = used_by_steps(job);
+    let (nodes, used) = (&context.nodes, used_by_steps(job));
     let mut lines: Vec<(Vec<&str>, NodeDetail)> = Vec::new();
     for share in allocations(attempt) {
-        let detail = detail(nodes, share, used.get(&share.node).copied().unwrap_or_default());
+        let shape = run_values::shape(context, job, share.node, &share.gres);
+        let detail = detail(&shape, share, used.get(&share.node).copied().unwrap_or_default());
         match lines.last_mut() {
             Some((names, last)) if *last == detail => names.push(name(nodes, job, share.node)),
             _ => lines.push((vec![name(nodes, job, share.node)], detail)),
@@ -58,26 +63,19 @@ fn used_by_steps(job: &Job) -> BTreeMap<u32, (u32, u64)> {
     used
 }
 
-fn detail(nodes: &Nodes, share: &NodeAllocation, (used_cores, used_mem_mib): (u32, u64)) -> NodeDetail {
-    let total = nodes.get(&share.node).map(|node| node.total());
-    let per_core = total.map_or(1, |total| total.cpus_per_core());
-    let has_implied_type = nodes.get(&share.node).is_some_and(|node| node.line.shard_type.is_some());
+fn detail(shape: &NodeShape, share: &NodeAllocation, (used_cores, used_mem_mib): (u32, u64)) -> NodeDetail {
+    let per_core = shape.cpus_per_core;
     let cores = BitSet::from_bytes(&share.cores);
     let cpus: Vec<u32> = cores.iter().flat_map(|core| core * per_core..(core + 1) * per_core).collect();
     NodeDetail {
         nodes: String::new(),
         cpu_ids: print_ids(&cpus, CPU_IDS_BYTES_MAX),
         mem_mib: share.mem_mib,
-        gres: share
-            .gres
-            .iter()
-            .map(|gres| gres_detail(gres, total.and_then(|total| total.gres.get(&gres_kind(gres))), has_implied_type))
-            .collect::<Vec<_>>()
-            .join(","),
+        gres: share.gres.iter().map(|gres| gres_detail(gres, shape)).collect::<Vec<_>>().join(","),
         cpus: share.cpus,
         cores: share.cores.clone(),
-        sockets: total.map_or(0, |total| total.sockets),
-        cores_per_socket: total.map_or(0, |total| total.cores_per_socket),
+        sockets: shape.sockets,
+        cores_per_socket: shape.cores_per_socket,
         // Steps may overlap.
         used_cpus: used_cores.saturating_mul(per_core).min(share.cpus),
         used_mem_mib: used_mem_mib.min(share.mem_mib),
@@ -85,10 +83,12 @@ fn detail(nodes: &Nodes, share: &NodeAllocation, (used_cores, used_mem_mib): (u3
 }
 
 /// "gpu:a100:2(IDX:0-1)". As in Slurm, shards do not show the type that they have only from their GPUs.
-fn gres_detail(gres: &GresAllocation, pool: Option<&GresFree>, has_implied_type: bool) -> String {
-    let is_untyped = gres.r#type.is_empty() || (has_implied_type && gres.name == muster_dialect::tres::SHARD);
+fn gres_detail(gres: &GresAllocation, shape: &NodeShape) -> String {
+    let is_untyped =
+        gres.r#type.is_empty() || (shape.has_implied_shard_type && gres.name == muster_dialect::tres::SHARD);
     let kind = if is_untyped { String::new() } else { format!(":{}", gres.r#type) };
-    if let Some(parts) = pool.and_then(|pool| super::node_gres::parts_of_gpus(pool, [gres].into_iter())) {
+    if let Some(shared) = shape.shared_gpus.iter().find(|it| it.name == gres.name && it.r#type == gres.r#type) {
+        let parts = parts_of_gpus(&shared.parts, [gres].into_iter());
         return format!("{}{kind}:{}({parts})", gres.name, gres.count);
     }
     let indices: Vec<u32> = BitSet::from_bytes(&gres.indices).iter().collect();

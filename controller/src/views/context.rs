@@ -6,7 +6,7 @@ use muster_dialect::state::Reason;
 use muster_model::accounting::Accounting;
 use muster_model::cluster::{AccountState, Job};
 use muster_model::config::{Partition, PreemptWords};
-use muster_model::inventory::{Inventory, InventoryPartition};
+use muster_model::inventory::Inventory;
 use muster_model::policy::priority::ClassPriority;
 
 use super::allocation::Nodes;
@@ -50,14 +50,16 @@ impl DisplayContext {
     /// As users see it.
     pub(super) fn priority(&self, job: &Job) -> u32 {
         let priorities = self.accounts.priorities();
+        if job.run_end().is_some() {
+            return job.priority_with(None, priorities, self.now_ms);
+        }
         let factors = self.factors.get(job, |class| priorities.of_class(class));
         job.priority_with(factors.as_ref(), priorities, self.now_ms)
     }
 
     /// Since when the job gains age; 0: it does not yet.
     pub(super) fn accrue_ms(&self, job: &Job) -> u64 {
-        let accrue_ms = job.own_priority(self.accounts.priorities()).accrue_ms;
-        if accrue_ms <= self.now_ms { accrue_ms } else { 0 }
+        job.accrue_ms(self.accounts.priorities(), self.now_ms)
     }
 
     /// Why the job waits. A limit of its association or QOS is not stored with the job, but found here. This
@@ -81,11 +83,6 @@ impl DisplayContext {
     /// The time from which other jobs may preempt the job, ms. 0: they may not.
     pub(super) fn preempt_eligible_ms(&self, job: &Job) -> u64 {
         self.accounts.preempt_eligible_ms(job).unwrap_or(0)
-    }
-
-    /// The first partition that the job requests.
-    pub(super) fn first_partition(&self, job: &Job) -> Option<&InventoryPartition> {
-        self.inventory.partitions.get(job.spec().policy.partitions.split(',').next()?)
     }
 }
 

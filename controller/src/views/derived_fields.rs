@@ -3,11 +3,8 @@
 use muster_dialect::jobid::print_ids;
 use muster_dialect::state::{JobFlags, JobState};
 use muster_model::cluster::{Job, began_ms};
-use muster_model::inventory::MemorySetting;
-use muster_model::policy::partition::default_time_limit_s;
-use muster_model::policy::tres::{expected, expected_nodes};
 use muster_model::resources::{Tres, UNLIMITED, array};
-use muster_proto::durable::{Attempt, Request};
+use muster_proto::durable::{Attempt, Request, RequestValues};
 use muster_proto::wire::JobInfo;
 
 use super::allocation;
@@ -16,46 +13,37 @@ use super::context::DisplayContext;
 /// Tasks in the text of an array. The commands cut it much earlier.
 const TASKS_NAMED_MAX: usize = 1_000_000;
 
-/// The derived fields that `squeue` shows by default. The others are empty.
-pub(super) fn derived(context: &DisplayContext, job: &Job, tres: &Tres) -> JobInfo {
+/// The derived fields that `squeue` shows by default. The others are empty. `allocated`: see [`Job::allocated_tres`].
+pub(super) fn derived(
+    context: &DisplayContext,
+    job: &Job,
+    values: &RequestValues,
+    allocated: Option<&Tres>,
+) -> JobInfo {
     let (attempt, flags) = (job.shown_attempt(), job.flags());
     let nodes =
         attempt.map(|it| allocation::fold(&context.nodes, job, allocation::allocations(it).map(|share| share.node)));
-    let num_nodes = match attempt {
-        None if job.request().ntasks > 1 => {
-            expected_nodes(job.request(), context.first_partition(job), &context.inventory)
-        }
-        _ => narrow(tres.nodes),
+    let (num_nodes, cpus, mem_mib) = match allocated {
+        Some(tres) => (narrow(tres.nodes), tres.cpus, tres.mem_mib),
+        None if values.nodes_for_tasks != 0 => (values.nodes_for_tasks, values.cpus, values.mem_mib),
+        None => (narrow(values.nodes), values.cpus, values.mem_mib),
     };
+    let time_limit_s = job.spec().timing.time_limit_s.or(values.default_time_limit_s).unwrap_or(UNLIMITED);
     JobInfo {
         nodes: nodes.unwrap_or_default(),
         num_nodes,
-        num_cpus: narrow(tres.cpus),
+        num_cpus: narrow(cpus),
         num_tasks: num_tasks(job.request(), num_nodes),
-        mem_mib: tres.mem_mib,
+        mem_mib,
         completing: flags.contains(JobFlags::COMPLETING),
         configuring: flags.contains(JobFlags::CONFIGURING),
-        effective_time_limit_s: time_limit_s(context, job),
+        effective_time_limit_s: time_limit_s,
         effective_partition: job.shown_partitions().to_owned(),
         array_pending: array_pending(job),
-        end_estimate_ms: end_estimate_ms(context, job, attempt),
+        end_estimate_ms: end_estimate_ms(job, attempt, time_limit_s),
         run_ms: attempt.map_or(0, |attempt| run_ms(attempt, job.row.end_ms, context.now_ms)),
         ..JobInfo::default()
     }
-}
-
-/// What it has or had. If it has not started: what it requests.
-pub(super) fn shown_tres(context: &DisplayContext, job: &Job) -> Tres {
-    if job.shown_attempt().is_some() { job.tres(&context.inventory) } else { requested_tres(context, job) }
-}
-
-pub(super) fn requested_tres(context: &DisplayContext, job: &Job) -> Tres {
-    expected(job.request(), context.first_partition(job), &context.inventory)
-}
-
-/// The memory of the job if it requests none.
-pub(super) fn default_memory(context: &DisplayContext, job: &Job) -> MemorySetting {
-    context.inventory.default_memory_in(context.first_partition(job))
 }
 
 fn num_tasks(request: &Request, nodes: u32) -> u32 {
@@ -71,16 +59,10 @@ pub(super) fn narrow(count: u64) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
-fn time_limit_s(context: &DisplayContext, job: &Job) -> u32 {
-    let default = || context.first_partition(job).map_or(UNLIMITED, |partition| default_time_limit_s(&partition.rules));
-    job.spec().timing.time_limit_s.unwrap_or_else(default)
-}
-
-fn end_estimate_ms(context: &DisplayContext, job: &Job, attempt: Option<&Attempt>) -> u64 {
+fn end_estimate_ms(job: &Job, attempt: Option<&Attempt>, limit: u32) -> u64 {
     if job.row.end_ms != 0 && job.state() != JobState::Pending {
         return job.row.end_ms;
     }
-    let limit = time_limit_s(context, job);
     match attempt {
         Some(attempt) if attempt.preempt_end_ms != 0 => attempt.preempt_end_ms,
         Some(attempt) if limit != UNLIMITED && attempt.placed_ms != 0 => {

@@ -1,19 +1,16 @@
 //! One job with all its fields, as `scontrol show job` needs it.
 
+use muster_dialect::tres::{TresList, TresName};
 use muster_fields::records;
 use muster_model::cluster::Job;
-use muster_model::inventory::{MemorySetting, Select, Unit};
-use muster_model::policy::topology::exclusive_topology;
-use muster_model::policy::{has_user_nodes, takes_user_nodes, takes_whole_nodes};
-use muster_model::resources::Tres;
-use muster_proto::durable::{Attempt, JobKind, JobRow, JobSpec, Request};
+use muster_proto::durable::{Attempt, JobKind, JobRow, JobSpec, Request, RequestValues, RunValues, SelectUnit};
 use muster_proto::wire::{JobInfo, RequestedTres};
 
 use super::allocation::{self, Nodes};
 use super::context::DisplayContext;
-use super::dependency;
-use super::derived_fields::{default_memory, derived, narrow, requested_tres, shown_tres};
+use super::derived_fields::{derived, narrow};
 use super::withheld::{buffer, job_spec};
+use super::{dependency, run_values};
 use crate::context::ReplicaContext;
 
 /// For a script of the site.
@@ -23,66 +20,51 @@ pub(crate) fn record(member: &ReplicaContext, job: &Job, cluster_name: &str) -> 
 }
 
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
-    let (attempt, tres) = (job.shown_attempt(), shown_tres(context, job));
-    let (request, (whole_nodes, user_nodes)) = (job.request(), exclusive(context, job));
-    let last_partition = context.inventory.partitions.get(&job.row.last_partition);
+    let (attempt, request) = (job.shown_attempt(), job.request());
+    let (values, allocated) = (run_values::request(context, job), job.allocated_tres());
+    let requested = requested(&values);
+    let (tres, billing) = match &allocated {
+        Some(tres) => (tres.list(&run_values::tracked(context, job)).to_string(), tres.billing),
+        None => (requested.tres.clone(), values.billing),
+    };
     JobInfo {
-        row: Some(JobRow { spec: Some(Box::new(spec(context, job))), ..row(context, job) }),
-        tres: tres.list(&context.inventory.tracked_tres).to_string(),
+        row: Some(JobRow { spec: Some(Box::new(spec_with(job, &values))), ..row(context, job) }),
+        tres,
         batch_host: batch_host(&context.nodes, job, attempt),
-        details: allocation::details(&context.nodes, job),
-        requested: Some(requested(context, &requested_tres(context, job))),
-        billing: tres.billing,
-        qos_id: context.accounting.qos.get(&job.spec().policy.qos).map_or(0, |qos| qos.row.qos),
-        whole_nodes,
-        user_nodes,
-        whole_leaves: has_whole_leaves(context, job),
+        details: allocation::details(context, job),
+        requested: Some(requested),
+        billing,
+        qos_id: job.qos_id(&context.accounting),
+        whole_nodes: values.whole_nodes,
+        user_nodes: values.user_nodes,
+        whole_leaves: values.whole_leaves,
         names_memory: request.mem_per_node_mib.is_some() || request.mem_per_cpu_mib.is_some(),
-        select_type: attempt.map_or_else(String::new, |_| select_type(context.inventory.select_in(last_partition))),
+        select_type: attempt.map_or_else(String::new, |_| select_type(&values)),
         dependency: dependency::text(job),
         cron_schedule: context.cron_schedule(job),
-        mail_domain: context.mail_domain.clone(),
+        mail_domain: run_values::mail_domain(context, job).to_owned(),
         preempt_eligible_ms: context.preempt_eligible_ms(job),
-        ..derived(context, job, &tres)
+        ..derived(context, job, &values, allocated.as_ref())
     }
 }
 
-fn requested(context: &DisplayContext, tres: &Tres) -> RequestedTres {
-    RequestedTres {
-        nodes: narrow(tres.nodes),
-        cpus: narrow(tres.cpus),
-        mem_mib: tres.mem_mib,
-        tres: tres.list(&context.inventory.tracked_tres).to_string(),
-    }
+fn requested(values: &RequestValues) -> RequestedTres {
+    let RequestValues { cpus, mem_mib, nodes, billing, .. } = *values;
+    let built_in =
+        [(TresName::Cpu, cpus), (TresName::Mem, mem_mib), (TresName::Node, nodes), (TresName::Billing, billing)];
+    let others = values.gres_and_licenses.iter().filter_map(|(name, amount)| Some((TresName::parse(name)?, *amount)));
+    let list = TresList(built_in.into_iter().chain(others).filter(|(_, amount)| *amount != 0).collect());
+    RequestedTres { nodes: narrow(nodes), cpus: narrow(cpus), mem_mib, tres: list.to_string() }
 }
 
-/// Whether it has its nodes alone, and whether it shares them only with its user's jobs.
-fn exclusive(context: &DisplayContext, job: &Job) -> (bool, bool) {
-    let request = job.request();
-    match (job.shown_attempt().and_then(|attempt| attempt.allocation.as_ref()), context.first_partition(job)) {
-        (Some(allocation), _) => (allocation.whole_nodes, has_user_nodes(request, allocation)),
-        (None, Some(it)) => {
-            (takes_whole_nodes(request, &it.rules, context.inventory.select), takes_user_nodes(request, &it.rules))
-        }
-        (None, None) => (false, false),
-    }
-}
-
-fn has_whole_leaves(context: &DisplayContext, job: &Job) -> bool {
-    match job.shown_attempt().and_then(|attempt| attempt.allocation.as_ref()) {
-        Some(allocation) => allocation.exclusive_topology.is_some(),
-        None => context.first_partition(job).is_some_and(|it| exclusive_topology(job.request(), it).is_some()),
-    }
-}
-
-fn select_type(select: Select) -> String {
-    let unit = match select.unit {
-        Unit::Cpu => "CR_CPU",
-        Unit::Core => "CR_CORE",
-        Unit::Socket => "CR_SOCKET",
-        Unit::Node => "CR_LINEAR",
+fn select_type(values: &RequestValues) -> String {
+    let unit = match values.select_unit() {
+        SelectUnit::Cpu => "CR_CPU",
+        SelectUnit::Core => "CR_CORE",
+        SelectUnit::Socket => "CR_SOCKET",
+        SelectUnit::Node => "CR_LINEAR",
     };
-    [unit, if select.memory { "_MEMORY" } else { "" }].concat()
+    [unit, if values.selects_memory { "_MEMORY" } else { "" }].concat()
 }
 
 /// The record without its spec.
@@ -101,21 +83,29 @@ pub(super) fn row(context: &DisplayContext, job: &Job) -> JobRow {
     row.attempts.drain(..row.attempts.len().saturating_sub(1));
     // Only a listing with `in_detail` has the profile, which may be larger than the rest of the row.
     row.attempts.iter_mut().for_each(|attempt| attempt.profile = None);
+    // JSON takes the ids of resources from `tracked`. The other values are in the fields beside the row.
+    if let Some(values) = &mut row.run_values {
+        **values = RunValues { tracked: std::mem::take(&mut values.tracked), ..RunValues::default() };
+    }
     row
 }
 
 /// Default memory is shown as if the user had requested it.
 pub(super) fn spec(context: &DisplayContext, job: &Job) -> JobSpec {
+    spec_with(job, &run_values::request(context, job))
+}
+
+fn spec_with(job: &Job, values: &RequestValues) -> JobSpec {
     let mut spec = job_spec(job);
-    show_default_memory(&mut spec.request, default_memory(context, job));
+    show_default_memory(&mut spec.request, values);
     spec
 }
 
-fn show_default_memory(request: &mut Request, default: MemorySetting) {
+fn show_default_memory(request: &mut Request, values: &RequestValues) {
     if request.mem_per_node_mib.is_some() || request.mem_per_cpu_mib.is_some() || request.mem_per_gres_mib != 0 {
         return;
     }
-    match (default.per_node_mib, default.per_cpu_mib) {
+    match (values.default_mem_per_node_mib, values.default_mem_per_cpu_mib) {
         (0, 0) => {}
         (0, mib) => request.mem_per_cpu_mib = Some(mib),
         (mib, _) => request.mem_per_node_mib = Some(mib),
@@ -135,8 +125,9 @@ mod tests {
 
     #[test]
     fn default_memory_is_shown_if_none_was_requested() {
-        let shown = |mut request: Request, (per_node_mib, per_cpu_mib)| {
-            show_default_memory(&mut request, MemorySetting { per_node_mib, per_cpu_mib });
+        let shown = |mut request: Request, (default_mem_per_node_mib, default_mem_per_cpu_mib)| {
+            let values = RequestValues { default_mem_per_node_mib, default_mem_per_cpu_mib, ..Default::default() };
+            show_default_memory(&mut request, &values);
             (request.mem_per_node_mib, request.mem_per_cpu_mib)
         };
         assert_eq!(shown(Request::default(), (0, 100)), (None, Some(100)));

@@ -40,6 +40,7 @@ mod removed_nodes;
 mod replicas;
 mod report;
 mod reservation;
+mod run_values;
 mod script;
 mod shares;
 mod stats;

@@ -1,5 +1,7 @@
 //! `Gres` and `GresUsed` of a node.
 
+use std::collections::BTreeMap;
+
 use muster_dialect::conf::NodeGres;
 use muster_dialect::jobid::print_ids;
 use muster_model::cluster::Node;
@@ -31,9 +33,9 @@ pub(super) fn used(node: &Node) -> String {
             count += gres.count;
             indices.add(&BitSet::from_bytes(&gres.indices));
         }
-        if let Some(parts) =
-            parts_of_gpus(pool, node.allocations.values().flat_map(|it| &it.gres).filter(|gres| gres_kind(gres) == *of))
-        {
+        if let Some(shares) = &pool.shares {
+            let held = node.allocations.values().flat_map(|it| &it.gres).filter(|gres| gres_kind(gres) == *of);
+            let parts = parts_of_gpus(&shares.free, held);
             return format!("{}:{count}({parts})", [&of.name[..], &of.kind].join(":").trim_end_matches(':'));
         }
         let indices = if indices.is_empty() { "N/A".to_owned() } else { ranges(&indices) };
@@ -51,16 +53,16 @@ pub(super) fn used(node: &Node) -> String {
     all.into_iter().map(item).collect::<Vec<_>>().join(",")
 }
 
-/// `2/4,0/4`: what is held of each GPU, and what it has. `None`: the pool is no `shard` or `mps`.
+/// `2/4,0/4`: what is held of each GPU, and what it has. `parts`: those of `shard` or `mps`, by GPU.
 pub(super) fn parts_of_gpus<'a>(
-    pool: &GresFree,
+    parts: &BTreeMap<u32, u64>,
     held: impl Iterator<Item = &'a GresAllocation> + Clone,
-) -> Option<String> {
+) -> String {
     let part = |(gpu, all): (&u32, &u64)| {
         let of_gpu = held.clone().filter(|it| BitSet::from_bytes(&it.indices).contains(*gpu));
         format!("{}/{all}", of_gpu.map(|it| it.count).sum::<u64>())
     };
-    Some(pool.shares.as_ref()?.free.iter().map(part).collect::<Vec<_>>().join(","))
+    parts.iter().map(part).collect::<Vec<_>>().join(",")
 }
 
 fn ranges(numbers: &BitSet) -> String {

@@ -6,11 +6,10 @@ use muster_model::resources::{BitSet, Tres};
 use muster_proto::durable::{StepNode, StepRecord, StepState};
 use muster_proto::wire::{ListSteps, StepInfo, StepList, StepPlace};
 
-use super::allocation::{self, Nodes};
 use super::context::DisplayContext;
 use super::derived_fields::narrow;
-use super::walk;
 use super::withheld::step_record;
+use super::{allocation, run_values, walk};
 use crate::context::ReplicaContext;
 use crate::request::Visibility;
 
@@ -54,9 +53,9 @@ pub(super) fn info(context: &DisplayContext, job: &Job, step: StepRecord) -> Ste
 
 /// A record that [`step_record`] returned, with the resources of the step.
 pub(super) fn with_resources(context: &DisplayContext, job: &Job, step: StepRecord) -> StepInfo {
-    let part = |place: &StepNode| Tres::on_node(cpus(&context.nodes, job, &step, place), place.mem_mib, &place.gres);
+    let part = |place: &StepNode| Tres::on_node(cpus(context, job, &step, place), place.mem_mib, &place.gres);
     let tres: Tres = step.nodes.iter().map(part).sum();
-    let text = tres.list(&context.inventory.tracked_tres).to_string();
+    let text = tres.list(&run_values::tracked(context, job)).to_string();
     let nodes = allocation::fold(&context.nodes, job, step.nodes.iter().map(|place| place.node));
     StepInfo { nodes, cpus: narrow(tres.cpus), tres: sorted_by_name(&text), step: Some(step), ..StepInfo::default() }
 }
@@ -67,8 +66,8 @@ fn partition(job: &Job) -> String {
 }
 
 /// As in Slurm, a step that has asked for exact CPUs shows those, although it occupies whole cores.
-fn cpus(nodes: &Nodes, job: &Job, step: &StepRecord, place: &StepNode) -> u32 {
-    let per_core = nodes.get(&place.node).map_or(1, |node| node.total().cpus_per_core());
+fn cpus(context: &DisplayContext, job: &Job, step: &StepRecord, place: &StepNode) -> u32 {
+    let per_core = run_values::shape(context, job, place.node, &[]).cpus_per_core;
     let of_cores = BitSet::from_bytes(&place.cores).len() * per_core;
     let Some(spec) = &step.spec else { return of_cores };
     let sizing = spec.sizing();

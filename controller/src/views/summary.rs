@@ -5,12 +5,16 @@ use muster_proto::durable::{Attempt, Identity, JobRow, JobSpec, Policy};
 use muster_proto::wire::JobInfo;
 
 use super::context::DisplayContext;
-use super::derived_fields::{derived, shown_tres};
+use super::derived_fields::derived;
+use super::run_values;
 
 /// One job. Fields that only non-default columns need are left out. The command knows which those are.
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
     let row = JobRow { spec: Some(Box::new(spec(job.spec()))), ..row(context, job) };
-    JobInfo { row: Some(row), ..derived(context, job, &shown_tres(context, job)) }
+    JobInfo {
+        row: Some(row),
+        ..derived(context, job, &run_values::request(context, job), job.allocated_tres().as_ref())
+    }
 }
 
 pub(super) fn spec(spec: &JobSpec) -> JobSpec {

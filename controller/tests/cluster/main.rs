@@ -21,6 +21,7 @@ mod mail;
 mod membership;
 mod new_leader;
 mod overload;
+mod past;
 mod policy;
 mod relays;
 mod replicas;

@@ -42,12 +42,14 @@ impl Objects {
     }
 
     fn write(&self, out: &mut Writer<'_>, lines: &[Run]) {
+        out.tres_of_run = lines[0].job.row.run_values.as_ref().map(|values| values.tracked.clone());
         out.object(|out| {
             self.0.write_members(out, &own_line(lines));
             if let Some(of_step) = &self.1 {
                 out.key("steps").list(steps(lines), |out, it| of_step.write(out, it));
             }
         });
+        out.tres_of_run = None;
     }
 
     fn cell(&self, out: &Writer<'_>, lines: &[Run], path: &str) -> Cell {

@@ -227,6 +227,18 @@ mod tests {
     }
 
     #[test]
+    fn the_resources_of_a_run_keep_the_ids_that_it_has_stored() {
+        let mut job = Job::default();
+        job.info.requested.get_or_insert_default().tres = "cpu=2,gres/gpu=1,gres/nic=1,license/matlab=1".into();
+        let positions = [("gres/gpu", 3), ("gres/nic", 0), ("license/matlab", 1)];
+        job.row.run_values.get_or_insert_default().tracked = positions.map(|(name, at)| (name.to_owned(), at)).into();
+        let all = read(45, |out| runs(out, &Run::lines(job, true, |_| true)));
+        let items = all["jobs"][0]["tres"]["requested"].as_array().unwrap();
+        let ids: Vec<_> = items.iter().map(|item| [&item["name"], &item["id"]]).collect();
+        assert_eq!(json!(ids), json!([["nic", 0], ["", 1], ["matlab", 1001], ["gpu", 1003]]));
+    }
+
+    #[test]
     fn resources_of_the_site_have_ids_from_1001() {
         let mut job = Job::default();
         job.info.requested.get_or_insert_default().tres = "cpu=2,gres/gpu=1".into();

@@ -1,5 +1,7 @@
 //! Writes the value of a field in its shape.
 
+use std::collections::BTreeMap;
+
 use muster_dialect::exit_code::ExitCode;
 use muster_dialect::time::TimeLimit;
 use muster_dialect::{hostlist, signal};
@@ -31,7 +33,8 @@ impl Shape {
             (Self::Hosts, _) => out.list(&hostlist::parse(text).unwrap_or_default(), |out, name| out.text(name)),
             (Self::Exit, _) => exit(out, ExitCode::from_wait_status(whole() as i32)),
             (Self::Tres, Value::Tres(items)) => {
-                out.tree(&tres(out.tres, items.iter().map(|(name, amount)| (name.as_str(), count(amount)))));
+                let amounts = items.iter().map(|(name, amount)| (name.as_str(), count(amount)));
+                out.tree(&tres_of_run(out.tres, out.tres_of_run.as_ref(), amounts));
             }
             (Self::Tres, _) => out.tree(&json!([])),
             (Self::CpuTime, _) => out.object(|out| {
@@ -126,10 +129,23 @@ fn count(amount: &Value<'_>) -> i64 {
 
 /// Amounts of resources, by id. One that is not in `tracked` has the id 0.
 pub(crate) fn tres<'a>(tracked: &[String], amounts: impl Iterator<Item = (&'a str, i64)>) -> Json {
-    let id = |name: &str| match tracked.iter().position(|known| known == name) {
-        Some(at) if at < BUILT_IN_TRES => at + 1,
-        Some(at) => at - BUILT_IN_TRES + FIRST_OWN_TRES,
-        None => 0,
+    tres_of_run(tracked, None, amounts)
+}
+
+/// Like [`tres`], but the site's own resources have the positions that a run has `stored`.
+fn tres_of_run<'a>(
+    tracked: &[String],
+    stored: Option<&BTreeMap<String, u32>>,
+    amounts: impl Iterator<Item = (&'a str, i64)>,
+) -> Json {
+    let id = |name: &str| match (tracked.iter().position(|known| known == name), stored) {
+        (Some(at), _) if at < BUILT_IN_TRES => at + 1,
+        (_, Some(stored)) => match stored.get(name) {
+            None | Some(0) => 0,
+            Some(position) => *position as usize - 1 + FIRST_OWN_TRES,
+        },
+        (Some(at), None) => at - BUILT_IN_TRES + FIRST_OWN_TRES,
+        (None, None) => 0,
     };
     let mut all: Vec<_> = amounts.map(|(name, count)| (id(name), name, count)).collect();
     all.sort_unstable();

@@ -1,5 +1,6 @@
 //! Writes values as JSON or YAML, in pieces.
 
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 use muster_dialect::printable::escape_controls;
@@ -26,6 +27,8 @@ pub struct Writer<'a> {
     pub(super) version: Version,
     /// The resources that the site tracks, in the order of their ids.
     pub(super) tres: &'a [String],
+    /// While a run is written that has stored them: the positions that the site's own resources had, from 1.
+    pub(super) tres_of_run: Option<BTreeMap<String, u32>>,
     /// The numbers so far that stand for something else.
     pub(super) placeholders: Vec<&'static str>,
     /// Until its list is written. Then `page` describes the result.
@@ -50,6 +53,7 @@ impl<'a> Writer<'a> {
         Self {
             version,
             tres,
+            tres_of_run: None,
             placeholders: Vec::new(),
             selection: None,
             page: None,
@@ -133,7 +137,10 @@ impl<'a> Writer<'a> {
 
     /// What `value` writes, as a tree. The document does not get it.
     pub(super) fn to_tree(&self, value: impl FnOnce(&mut Writer<'_>)) -> Json {
-        parse(&Writer::new(&mut io::sink(), Notation::Compact, self.version, self.tres).capture(|out| value(out)))
+        let mut sink = io::sink();
+        let mut writer = Writer::new(&mut sink, Notation::Compact, self.version, self.tres);
+        writer.tres_of_run.clone_from(&self.tres_of_run);
+        parse(&writer.capture(|out| value(out)))
     }
 
     fn capture(&mut self, value: impl FnOnce(&mut Self)) -> Vec<u8> {

@@ -207,6 +207,7 @@ features! {
     MinimumOfRanges = 13, "`MinTRESPerJob` counts the largest size of a job with a range of nodes, and the CPUs of `--cpus-per-gpu`.";
     SlurmsDefaults = 13, "A cluster that is founded at this level has Slurm's defaults for `ScronParameters`, `ProctrackType` and `suspend_grace_time`.";
     MessengerAddresses = 13, "`--mail-user` may have `:` and `#`.";
+    StoredRunValues = 14, "A run stores what its listings take from the configuration and the accounts, so later changes do not alter it.";
 }
 
 impl Feature {

@@ -231,6 +231,9 @@ fn check_job(job: &Job, found: &mut Vec<Violation>) {
     if job.row.hold() != HoldKind::None && job.row.priority != 0 && state == JobState::Pending {
         wrong("held with a priority");
     }
+    if job.is_startable() && job.row.run_values.is_some() {
+        wrong("waits with the values of an earlier run");
+    }
     if job.is_array() && job.row.pending_tasks.is_empty() {
         wrong("an array without tasks");
     }

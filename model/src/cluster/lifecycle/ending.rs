@@ -63,6 +63,7 @@ impl Cluster {
         }
         let now = self.now_ms();
         self.charge_until(sluid, ending.at_ms.unwrap_or(now));
+        self.store_run_end(sluid);
         self.edit_job(sluid, |row| mark_ended(row, ending, now));
         self.on_work_interrupted(sluid);
         if ending.cause == EndCause::Preempted {
@@ -130,6 +131,8 @@ impl Cluster {
         self.settle_released_exit(sluid);
         self.close_interruption(sluid);
         self.judge_nodes(sluid);
+        // The feature level may have risen since the work ended.
+        self.store_run_end(sluid);
         let Some(job) = self.jobs.get(sluid).cloned() else { return };
         let newest = job.newest_attempt();
         let Some(number) = newest.map(|attempt| attempt.number) else { return };
@@ -217,6 +220,7 @@ impl Cluster {
         let is_given_up =
             self.has(Feature::ImmediateFails) && job.spec().timing.immediate && job.row.attempts.is_empty();
         self.settle_bad_exit(sluid);
+        self.store_run_end(sluid);
         self.edit_job(sluid, |row| {
             row.state = state.code();
             row.end_ms = if row.requeue_pending { row.end_ms } else { now };
@@ -340,6 +344,7 @@ pub(super) fn make_pending_again(row: &mut JobRow, spec: &mut JobSpec, delay_ms:
     row.expediting = is_expedited(row, spec);
     restore_asked(row, spec);
     row.requeue_pending = false;
+    row.run_values = None;
     row.restarts += 1;
     row.submit_ms = row.end_ms;
 

@@ -33,6 +33,7 @@ pub(crate) mod reserved_nodes;
 mod reserved_time;
 mod restore_hold;
 pub(crate) mod roll_up;
+mod run_values;
 mod shrink;
 mod signals;
 pub(crate) mod target;

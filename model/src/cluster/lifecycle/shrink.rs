@@ -28,6 +28,7 @@ impl Cluster {
             (request.min_nodes, request.max_nodes, request.ntasks) = (nodes, nodes, tasks.min(request.ntasks));
             request.required_nodes.clear();
         });
+        self.store_changed_request(job.sluid());
         self.events.push(Event::ScheduleAgain);
     }
 }

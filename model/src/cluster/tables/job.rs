@@ -216,10 +216,21 @@ impl Job {
 
     /// The id of the association that its run counts for; 0: none.
     pub fn association(&self, accounting: &Accounting) -> u32 {
+        if let Some(end) = self.run_end() {
+            return end.association;
+        }
         let class = &self.interned().class;
         let placed = self.shown_attempt().and_then(|attempt| attempt.allocation.as_ref());
         let partition = placed.map(|it| &it.partition).or(class.partitions.first()).map_or("", String::as_str);
         accounting.association_of(&class.user_name, &class.account, partition).map_or(0, |it| it.row.association)
+    }
+
+    /// The id of the QOS that its run counts for; 0: none.
+    pub fn qos_id(&self, accounting: &Accounting) -> u32 {
+        match self.run_end() {
+            Some(end) => end.qos,
+            None => accounting.qos.get(&self.spec().policy.qos).map_or(0, |qos| qos.row.qos),
+        }
     }
 
     /// The number of the current run. Each requeue begins a new one.
@@ -258,11 +269,22 @@ impl Job {
     /// The same if the factors of its class are known.
     pub fn priority_with(&self, class: Option<&ClassPriority>, priorities: &Priorities, now_ms: u64) -> u32 {
         let own = self.own_priority(priorities);
-        match class {
+        match (self.run_end(), class) {
             _ if self.row.priority == 0 => 0,
-            Some(class) if !own.is_fixed => priorities.total(class, own, now_ms),
-            _ => self.stored_priority(),
+            _ if own.is_fixed => self.stored_priority(),
+            (Some(end), _) => end.priority,
+            (None, Some(class)) => priorities.total(class, own, now_ms),
+            (None, None) => self.stored_priority(),
         }
+    }
+
+    /// Since when it gains age, as users see it at `now_ms`; 0: it does not yet.
+    pub fn accrue_ms(&self, priorities: &Priorities, now_ms: u64) -> u64 {
+        if let Some(end) = self.run_end() {
+            return end.accrue_ms;
+        }
+        let accrue_ms = self.own_priority(priorities).accrue_ms;
+        if accrue_ms <= now_ms { accrue_ms } else { 0 }
     }
 
     /// What belongs to the job itself.
@@ -300,10 +322,15 @@ impl Job {
 
     /// The resources of the run that listings show. If it has not started: what the job requests.
     pub fn tres(&self, inventory: &Inventory) -> Tres {
-        let Some(attempt) = self.shown_attempt() else { return self.requested_tres(inventory) };
+        self.allocated_tres().unwrap_or_else(|| self.requested_tres(inventory))
+    }
+
+    /// The resources of the run that listings show; `None`: it has not started.
+    pub fn allocated_tres(&self) -> Option<Tres> {
+        let attempt = self.shown_attempt()?;
         let allocation = attempt.allocation.as_ref();
         let tres = allocation.map(|allocation| allocated(allocation, self.request())).unwrap_or_default();
-        Tres { billing: attempt.billing, ..tres }
+        Some(Tres { billing: attempt.billing, ..tres })
     }
 
     /// The least that the job can run with.

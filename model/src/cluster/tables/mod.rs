@@ -48,6 +48,7 @@ mod node_features;
 mod past_blobs;
 mod periods;
 mod purged_tasks;
+pub(crate) mod run_values;
 mod slurm_move;
 pub(crate) mod specs;
 pub(crate) mod step;

@@ -55,6 +55,7 @@ mod requests;
 mod resize;
 mod resources_level;
 mod restore_holds;
+mod run_values;
 mod slurm_habits;
 mod slurm_move;
 mod step_nodes;

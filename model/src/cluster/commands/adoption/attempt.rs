@@ -81,6 +81,7 @@ impl Cluster {
             row.last_partition.clone_from(&found.partition);
             clear_plan(row);
         });
+        self.store_run_values(found.sluid);
         self.note_adoption(row_of(found, Outcome::Adopted));
         Ok(())
     }
@@ -107,6 +108,7 @@ impl Cluster {
             attempt.batch_node = batch_node;
             (attempt.allocation, attempt.billing) = (Some(allocation), billing);
         });
+        self.store_run_values(found.sluid);
         Ok(())
     }
 

@@ -289,6 +289,9 @@ impl Cluster {
             forget_asked(row, changes, interned, &spec);
             *interned = spec;
         });
+        if self.changes_running_resources(&job, changes) {
+            self.store_changed_request(sluid);
+        }
         if is_timed_anew || changes.has(JobField::ResetAccrueTime) || self.has_new_age_limits(&job) {
             self.restart_age(sluid);
         }

@@ -179,6 +179,7 @@ impl Cluster {
             row.backfilled = placement.backfill;
             row.eligible_ms = if row.eligible_ms == 0 { now } else { row.eligible_ms };
         });
+        self.store_run_values(sluid);
         placement.allocation.iter().for_each(|allocation| self.power_down_after(allocation));
         self.request_features(sluid);
         self.place_batch_step(sluid);

@@ -1,0 +1,98 @@
+//! When a run stores what its listings take from the configuration.
+
+use muster_proto::durable::{
+    ApplyConfig, JobField, JobRow, JobTarget, RaiseFeatureLevel, RequeueJob, RunValues, UpdateJob, command::Body,
+};
+use prost::Message;
+
+use crate::cluster::testing::*;
+use crate::cluster::*;
+
+fn site(default_mib: u64) -> String {
+    format!("{CONF}DefMemPerCPU={default_mib}\nAccountingStorageTRES=gres/gpu,license/matlab\n")
+}
+
+fn scene_at(conf: &str, level: u32) -> Scene {
+    let mut scene = Scene::up_with(conf);
+    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
+    scene
+}
+
+fn reconfigure(scene: &mut Scene, conf: &str) {
+    let outcome = scene.client(0, Body::ApplyConfig(ApplyConfig { files: Some(files(conf)), ..Default::default() }));
+    assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
+}
+
+fn target(sluid: u64) -> JobTarget {
+    JobTarget { sluid, ..JobTarget::default() }
+}
+
+fn values(scene: &Scene, sluid: u64) -> &RunValues {
+    scene.job(sluid).row.run_values.as_ref().unwrap()
+}
+
+/// The requested memory that each row of the history has stored, by job and run.
+fn stored_mib(scene: &Scene) -> Vec<Option<u64>> {
+    let rows = scene.disk.iter().filter(|((table, _), _)| *table == Table::History);
+    let mut rows: Vec<JobRow> = rows.map(|(_, value)| JobRow::decode(&value[..]).unwrap()).collect();
+    rows.sort_by_key(|row| (row.sluid, row.restarts));
+    rows.into_iter().map(|row| Some(row.run_values?.request.mem_mib)).collect()
+}
+
+#[test]
+fn a_run_keeps_the_values_of_its_start_and_the_next_run_has_its_own() {
+    let mut scene = scene_at(&site(100), FEATURE_LEVEL_MAX);
+    let sluid = scene.run(batch(), &[(0, 1)]);
+    reconfigure(&mut scene, &site(200));
+    scene.exit(sluid, 0, BATCH, 0);
+    assert_eq!((scene.long_state(sluid), values(&scene, sluid).end.is_some()), ("COMPLETING", true));
+    scene.released(sluid, 0);
+    scene.client(ALICE, Body::RequeueJob(RequeueJob { target: Some(target(sluid)), ..RequeueJob::default() }));
+    assert_eq!(scene.job(sluid).row.run_values, None);
+    reconfigure(&mut scene, &site(300));
+    scene.cancel(ALICE, 1);
+    assert_eq!(stored_mib(&scene), [Some(100), Some(300)]);
+}
+
+#[test]
+fn only_rows_that_are_written_at_the_new_level_have_values() {
+    let mut scene = scene_at(&site(100), Feature::StoredRunValues.level() - 1);
+    let [over, completing, running] = [0, 1, 2].map(|node| scene.run(batch(), &[(node, 1)]));
+    scene.exit(over, 0, BATCH, 0);
+    scene.released(over, 0);
+    scene.exit(completing, 1, BATCH, 0);
+    scene.raise_level();
+    scene.released(completing, 1);
+    scene.exit(running, 2, BATCH, 0);
+    scene.released(running, 2);
+    assert_eq!(stored_mib(&scene), [None, Some(100), Some(100)]);
+}
+
+#[test]
+fn equal_nodes_share_a_shape_and_a_returned_node_keeps_it() {
+    let other_sockets = "n[3-4] CPUs=4 Sockets=2 CoresPerSocket=2";
+    let conf = site(100).replace("n[3-4] CPUs=4 Sockets=1 CoresPerSocket=4", other_sockets);
+    let mut scene = scene_at(&(conf + "SlurmdParameters=config_overrides\n"), FEATURE_LEVEL_MAX);
+    let sluid = scene.run(on_nodes(4), &[(0, 1), (2, 1), (1, 1), (3, 1)]);
+    let stored = |scene: &Scene| {
+        let values = values(scene, sluid);
+        (values.request.nodes, Vec::from_iter(values.nodes.iter().map(|shape| (shape.first_node, shape.sockets))))
+    };
+    assert_eq!(stored(&scene), (4, vec![(0, 1), (2, 2)]));
+    let shrink =
+        UpdateJob::of(target(sluid)).with(JobField::RequiredNodes, |it| it.request.required_nodes = "n1".into());
+    scene.client(ALICE, Body::UpdateJob(shrink));
+    assert_eq!(stored(&scene), (1, vec![(0, 1), (2, 2)]));
+}
+
+#[test]
+fn a_run_stores_only_the_tracked_resources_that_it_has() {
+    let mut scene = scene_at(&site(100), FEATURE_LEVEL_MAX);
+    let sluid = scene.run(batch(), &[(0, 1)]);
+    assert_eq!(values(&scene, sluid).tracked, [].into());
+    let update = UpdateJob::of(target(sluid)).with(JobField::Licenses, |it| it.request.licenses = "matlab:2".into());
+    scene.client(0, Body::UpdateJob(update));
+    let values = values(&scene, sluid);
+    assert_eq!(values.tracked, [("license/matlab".to_owned(), 2)].into());
+    assert_eq!(values.request.gres_and_licenses, [("license/matlab".to_owned(), 2)].into());
+}
