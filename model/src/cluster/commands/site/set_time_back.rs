@@ -142,6 +142,7 @@ fn shift_row(row: &mut JobRow, keeps_eligible: bool, shift: Shift) {
     row.estimated_start_ms = 0;
     let mut times = vec![&mut row.submit_ms, &mut row.accrue_ms, &mut row.last_sched_ms, &mut row.end_ms];
     times.extend((!keeps_eligible).then_some(&mut row.eligible_ms));
+    times.extend(row.run_values.iter_mut().flat_map(|values| &mut values.end).map(|end| &mut end.accrue_ms));
     for it in &mut row.attempts {
         times.extend((it.preempted_ms > shift.now_ms).then_some(&mut it.preempt_end_ms));
         if it.end_ms > shift.now_ms {
