@@ -36,6 +36,7 @@ manage delete qos high
 expect_same "deleted association and QOS"
 
 # They are only on disk.
-reconfigure '$a MinJobAge=2'
+echo MinJobAge=2 >>"$SLURM_CONF"
+must scontrol reconfigure
 await 30 '' squeue -h -t all
 expect_same "after MinJobAge"
