@@ -2,6 +2,7 @@
 //!
 //! A view copies shared pointers out of the state under a short lock, and builds the rows from them. It never makes decisions.
 
+mod account_places;
 mod accounting;
 mod adoptions;
 mod advice;

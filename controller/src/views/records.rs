@@ -1,6 +1,5 @@
 //! Transactions, events, reservations and deleted rows, for `sacctmgr list` and `sreport`.
 
-use muster_model::cluster::Cluster;
 use muster_proto::durable::{RecordRow, Series};
 use muster_proto::wire::{ListRecords, RecordList};
 
@@ -21,14 +20,24 @@ pub(crate) fn records(
     Ok((of_series(member, request.series()).filter(meets), RecordList { records: Vec::new(), now_ms: member.now_ms() }))
 }
 
-/// The oldest first, some under each lock.
+/// The oldest first.
 pub(super) fn of_series(member: &ReplicaContext, series: Series) -> impl Iterator<Item = RecordRow> {
+    selected(member, series, |row| Some(row.clone()))
+}
+
+/// Returns what `select` takes from the records of a series, the oldest first. It reads some under each lock.
+pub(super) fn selected<T>(
+    member: &ReplicaContext,
+    series: Series,
+    select: impl Fn(&RecordRow) -> Option<T>,
+) -> impl Iterator<Item = T> {
     let mut last = 0;
     let next_part = move || {
-        let read = |cluster: &Cluster| cluster.records.after(series, last).take(PART_RECORDS).cloned().collect();
-        let part: Vec<RecordRow> = member.local.read(read);
-        last = part.last()?.record;
-        Some(part)
+        member.local.read(|cluster| {
+            let part: Vec<&RecordRow> = cluster.records.after(series, last).take(PART_RECORDS).collect();
+            last = part.last()?.record;
+            Some(part.into_iter().filter_map(&select).collect::<Vec<T>>())
+        })
     };
     std::iter::from_fn(next_part).flatten()
 }

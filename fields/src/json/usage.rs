@@ -78,7 +78,7 @@ fn sums(report: &UsageReport) -> BTreeMap<Consumer, BTreeMap<&String, u64>> {
         for account in std::iter::successors(Some(&subject.account), |account| parents.get(account).copied()) {
             consumers.push(Consumer::Association { account: account.clone(), user: String::new() });
         }
-        // The usage of a deleted account still counts for the root.
+        // The usage of an unknown account still counts for the root.
         if !parents.contains_key(&subject.account) {
             consumers.push(Consumer::Association { account: "root".to_owned(), user: String::new() });
         }

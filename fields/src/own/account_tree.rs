@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use muster_proto::wire::{AccountPlace, ReportUsage};
 
-/// The accounts as they are now, as far as the caller may see their usage.
+/// The accounts as they are now, and the removed ones at their last place, as far as the caller may see their usage.
 #[derive(Default)]
 pub struct AccountTree {
     parents: BTreeMap<String, String>,
@@ -22,7 +22,7 @@ impl AccountTree {
         Self { parents: below_root.map(|it| (it.name.clone(), it.parent.clone())).collect() }
     }
 
-    /// The account, its parent, and so on up to the root. A deleted account has no parent.
+    /// The account, its parent, and so on up to the root. An unknown account has no parent.
     pub fn lineage<'a>(&'a self, account: &'a str) -> impl Iterator<Item = &'a str> {
         std::iter::successors(Some(account), move |it| self.parents.get(*it).map(String::as_str))
     }

@@ -87,14 +87,14 @@ impl Sums {
         sums
     }
 
-    /// Accounts from the root down, each with the number of those above it. Those that were deleted come last.
+    /// Accounts from the root down, each with the number of those above it. Those without a known place come last.
     pub(super) fn accounts(&self) -> Vec<(String, usize)> {
         let known = self.accounts.iter().map(|name| (name.clone(), self.lineage(name).len() - 1));
         let gone = self.by(|subject| Some(subject.account.clone()).filter(|name| !self.above.contains_key(name)));
         known.chain(gone.into_keys().map(|name| (name, 1))).collect()
     }
 
-    /// The account, and those above it. One that was deleted is below the root.
+    /// The account, and those above it. One whose place the controller does not know is below the root.
     pub(super) fn lineage<'a>(&'a self, account: &'a str) -> Vec<&'a str> {
         let mut lineage = vec![account];
         while let Some(last) = lineage.last().filter(|last| **last != "root") {

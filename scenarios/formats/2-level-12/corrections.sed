@@ -1,0 +1,1 @@
+../2-level-11/corrections.sed
