@@ -19,8 +19,8 @@ const CHUNK_ROWS_MAX: usize = 256;
 pub(super) struct PastSteps<'m> {
     member: &'m ReplicaContext,
     read: VecDeque<(Vec<u8>, Vec<u8>)>,
-    /// The key of the next rows. `None`: there are no more.
-    next: Option<Vec<u8>>,
+    /// All rows before this key were read or skipped.
+    next: Vec<u8>,
     /// Rows that the last read took.
     chunk_rows: usize,
     /// Rows that were read but not requested.
@@ -29,7 +29,7 @@ pub(super) struct PastSteps<'m> {
 
 impl<'m> PastSteps<'m> {
     pub(super) fn of(member: &'m ReplicaContext) -> Self {
-        Self { member, read: VecDeque::new(), next: Some(Vec::new()), chunk_rows: 0, skipped_rows: 0 }
+        Self { member, read: VecDeque::new(), next: Vec::new(), chunk_rows: 0, skipped_rows: 0 }
     }
 
     /// The steps of the job's run. Runs must be requested in ascending order of sluid and attempt.
@@ -42,7 +42,7 @@ impl<'m> PastSteps<'m> {
         };
         steps.extend(self.member.local.read(records).into_iter().map(|step| (step_id_of(&step), step)));
         let run = [&job.sluid().to_be_bytes()[..], &attempt.number.to_be_bytes()].concat();
-        while let Some(value) = self.next_of(&run)? {
+        while let Some(value) = self.next_of(job.sluid(), &run)? {
             let step = decode_row(Table::StepHistory, &run, &value)?;
             steps.insert(step_id_of(&step), step);
         }
@@ -65,7 +65,7 @@ impl<'m> PastSteps<'m> {
     }
 
     /// The next row whose key begins with `run`.
-    fn next_of(&mut self, run: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
+    fn next_of(&mut self, sluid: u64, run: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
         loop {
             while self.read.front().is_some_and(|(key, _)| &key[..] < run) {
                 self.read.pop_front();
@@ -74,20 +74,25 @@ impl<'m> PastSteps<'m> {
             match self.read.front() {
                 Some((key, _)) if key.starts_with(run) => return Ok(self.read.pop_front().map(|(_, value)| value)),
                 Some(_) => return Ok(None),
-                None if self.next.is_none() => return Ok(None),
-                None => self.read_more(run)?,
+                None if &self.next[..] > run && !self.next.starts_with(run) => return Ok(None),
+                None => self.read_more(sluid, run)?,
             }
         }
     }
 
-    fn read_more(&mut self, run: &[u8]) -> Result<(), Refusal> {
-        let from = self.next.take().unwrap_or_default().max(run.to_vec());
+    /// Reads ahead by at most as many jobs as rows, because the steps of all following jobs may have been purged.
+    fn read_more(&mut self, sluid: u64, run: &[u8]) -> Result<(), Refusal> {
+        let from = std::mem::take(&mut self.next).max(run.to_vec());
         let are_apart = self.skipped_rows * 2 >= self.chunk_rows;
         self.chunk_rows = if are_apart { FIRST_ROWS } else { (self.chunk_rows * 2).min(CHUNK_ROWS_MAX) };
         self.skipped_rows = 0;
-        let rows = self.member.local.replica.rows(Table::StepHistory, &from, None, self.chunk_rows);
+        let to = (sluid + self.chunk_rows as u64).to_be_bytes();
+        let rows = self.member.local.replica.rows(Table::StepHistory, &from, Some(&to), self.chunk_rows);
         let rows = rows.map_err(|why| Refusal::with(errno::ESLURM_INTERNAL, why.to_string()))?;
-        self.next = rows.last().filter(|_| rows.len() == self.chunk_rows).map(|(last, _)| [&last[..], &[0]].concat());
+        self.next = match rows.last() {
+            Some((last, _)) if rows.len() == self.chunk_rows => [&last[..], &[0]].concat(),
+            _ => to.to_vec(),
+        };
         self.read.extend(rows);
         Ok(())
     }

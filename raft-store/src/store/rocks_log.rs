@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use bytes::Bytes;
 use rocksdb::{
     BlockBasedOptions, DBCompressionType, DBRecoveryMode, DBWithThreadMode, IteratorMode, MultiThreaded, Options,
-    WriteBatch, WriteOptions,
+    ReadOptions, WriteBatch, WriteOptions,
 };
 
 use super::watermark::{SLOT_BYTES, decode_slot, encode_slot};
@@ -184,10 +184,12 @@ impl LogFiles for RocksLog {
         let db = self.db()?;
         let mut records = Vec::new();
         let mut bytes = 0;
-        let mut rows = db.raw_iterator();
+        let mut options = ReadOptions::default();
+        options.set_iterate_upper_bound(entry_key(to));
+        let mut rows = db.raw_iterator_opt(options);
         rows.seek(entry_key(from));
-        while let Some((key, value)) = rows.item() {
-            if key >= &entry_key(to)[..] || (bytes > 0 && bytes + value.len() > bytes_max) {
+        while let Some(value) = rows.value() {
+            if bytes > 0 && bytes + value.len() > bytes_max {
                 break;
             }
             bytes += value.len();

@@ -162,14 +162,22 @@ fn decode_applied(bytes: Option<Vec<u8>>) -> io::Result<Option<AppliedRecord>> {
     bytes.map(|bytes| AppliedRecord::decode(&bytes[..])).transpose().map_err(failure)
 }
 
-/// Reads rows from the iterator's position on, as long as `wanted` returns true.
-fn collect(mut rows: DBRawIterator<'_>, mut wanted: impl FnMut(&[u8], &[u8]) -> bool) -> io::Result<Vec<KeyAndValue>> {
+/// Reads at most `limit` rows from the iterator's position on, as long as `wanted` returns true.
+fn collect(
+    mut rows: DBRawIterator<'_>,
+    limit: usize,
+    mut wanted: impl FnMut(&[u8], &[u8]) -> bool,
+) -> io::Result<Vec<KeyAndValue>> {
     let mut found = Vec::new();
     while let Some((key, value)) = rows.item() {
-        if !wanted(key, value) {
+        if limit == 0 || !wanted(key, value) {
             break;
         }
         found.push((key.to_vec(), value.to_vec()));
+        // One more step would pass over all deleted rows that follow.
+        if found.len() == limit {
+            break;
+        }
         rows.next();
     }
     rows.status().map_err(failure)?;
@@ -199,14 +207,14 @@ impl RowFiles for RocksRows {
     fn range(&self, table: Table, from: &[u8], to: Option<&[u8]>, limit: usize) -> io::Result<Vec<KeyAndValue>> {
         let db = self.db()?;
         let Some(family) = family(&db, table) else { return Ok(Vec::new()) };
-        let mut rows = db.raw_iterator_cf(&family);
+        let mut options = ReadOptions::default();
+        // Without the bound, RocksDB passes over all deleted rows behind the range to find the first row outside of it.
+        if let Some(to) = to {
+            options.set_iterate_upper_bound(to);
+        }
+        let mut rows = db.raw_iterator_cf_opt(&family, options);
         rows.seek(from);
-        let mut left = limit;
-        collect(rows, |key, _| {
-            let wanted = left > 0 && to.is_none_or(|to| key < to);
-            left = left.saturating_sub(1);
-            wanted
-        })
+        collect(rows, limit, |_, _| true)
     }
 
     fn applied(&self) -> io::Result<Option<AppliedRecord>> {
@@ -261,7 +269,10 @@ impl RowView for RocksView {
 
     fn scan(&self, table: Table, after: Option<&[u8]>, bytes_max: usize) -> io::Result<Vec<KeyAndValue>> {
         let Some(family) = family(&self.db, table) else { return Ok(Vec::new()) };
-        let mut rows = self.snapshot.raw_iterator_cf_opt(&family, ReadOptions::default());
+        let mut options = ReadOptions::default();
+        // A snapshot reads each block once, and would push those of the listings out of the cache.
+        options.fill_cache(false);
+        let mut rows = self.snapshot.raw_iterator_cf_opt(&family, options);
         match after {
             Some(after) => {
                 rows.seek(after);
@@ -272,7 +283,7 @@ impl RowView for RocksView {
             None => rows.seek_to_first(),
         }
         let mut bytes = 0;
-        collect(rows, |key, value| {
+        collect(rows, usize::MAX, |key, value| {
             let size = key.len() + value.len();
             let wanted = bytes == 0 || bytes + size <= bytes_max;
             bytes += size;

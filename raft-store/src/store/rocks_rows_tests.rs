@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use muster_model::cluster::{Row, Table};
 use rocksdb::Options;
+use rocksdb::perf::{PerfContext, PerfMetric, PerfStatsLevel, set_perf_stats};
 
 use super::RowFiles;
 use super::families::existing;
@@ -99,4 +100,26 @@ fn rows_with_a_table_of_a_newer_program_open() {
     drop(db);
     let rows = RocksRows::open_with_tables(folder.path(), 1, 0).unwrap();
     assert_eq!(rows.applied().unwrap().unwrap().at.index, 3);
+}
+
+/// How many deleted rows RocksDB passes over during `read`.
+fn deleted_rows_passed(read: impl FnOnce()) -> u64 {
+    set_perf_stats(PerfStatsLevel::EnableCount);
+    let mut counters = PerfContext::default();
+    counters.reset();
+    read();
+    counters.metric(PerfMetric::InternalDeleteSkippedCount)
+}
+
+#[test]
+fn a_read_does_not_pass_over_deleted_rows_behind_its_range_or_its_limit() {
+    let folder = tempfile::tempdir().unwrap();
+    let rows = RocksRows::open(folder.path(), 1).unwrap();
+    let row = |key: u8| Row { table: Table::History, key: vec![key], value: (key < 2).then(Vec::new) };
+    rows.fill(&Vec::from_iter((0..102).map(row))).unwrap();
+    let passed = |to: Option<&[u8]>, limit| {
+        deleted_rows_passed(|| assert_eq!(rows.range(Table::History, &[], to, limit).unwrap().len(), 2))
+    };
+    assert_eq!((passed(Some(&[2]), 9), passed(None, 2), passed(None, 9)), (0, 0, 100));
+    assert_eq!(rows.range(Table::History, &[1], Some(&[0]), 9).unwrap(), [], "the range ends before it begins");
 }
