@@ -20,7 +20,7 @@ use nix::unistd::Pid;
 use tokio::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::{backup, files, private_network};
+use super::{backup, private_network};
 
 /// The keys that listing commands take from their own slurm.conf. None of them names a host, a program or a path.
 const KEYS_OF_COMMANDS: [&str; 4] = ["AccountingStorageType", "AccountingStorageTRES", "GresTypes", "TrackWCKey"];
@@ -29,7 +29,6 @@ const KEYS_OF_COMMANDS: [&str; 4] = ["AccountingStorageType", "AccountingStorage
 pub(super) fn run(file: &Path, command: &[OsString]) -> Result<i32> {
     private_network::enter()
         .context("cannot create a network namespace for the copy: run this as root, outside of a container")?;
-    files::raise_limit();
     let folder = tempfile::Builder::new().prefix("muster-copy-").permissions(Permissions::from_mode(0o700)).tempdir();
     let folder = folder.context("cannot create a folder for the copy: set TMPDIR")?;
     let store = folder.path().join("state");

@@ -32,6 +32,7 @@ pub(crate) fn run() -> Result<()> {
 }
 
 fn act_on_store(action: &StoreAction, flags: &Flags) -> Result<()> {
+    files::raise_limit();
     match action {
         StoreAction::Inspect(file) => backup::inspect(file),
         StoreAction::Restore { file, config } => {

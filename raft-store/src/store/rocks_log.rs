@@ -7,12 +7,12 @@ use std::fs::{File, OpenOptions};
 use std::io;
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, LazyLock, Mutex, PoisonError, RwLock};
 
 use bytes::Bytes;
 use rocksdb::{
-    BlockBasedOptions, DBCompressionType, DBRecoveryMode, DBWithThreadMode, IteratorMode, MultiThreaded, Options,
-    ReadOptions, WriteBatch, WriteOptions,
+    BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, DBWithThreadMode, IteratorMode,
+    MultiThreaded, Options, ReadOptions, WriteBatch, WriteOptions,
 };
 
 use super::watermark::{SLOT_BYTES, decode_slot, encode_slot};
@@ -33,6 +33,12 @@ const TABLE_FILE_VERSION: i32 = 5;
 /// A table file is synced in steps of this size while it grows. One large sync at its end would delay the syncs of the
 /// log on the same file system.
 pub(super) const BYTES_A_SYNC: u64 = 1 << 20;
+
+/// Blocks of rows and of indexes in memory, for all tables and databases of this process together. Other blocks come from
+/// the kernel's page cache.
+const BLOCK_CACHE_BYTES_MAX: usize = 64 << 20;
+
+static BLOCK_CACHE: LazyLock<Cache> = LazyLock::new(|| Cache::new_lru_cache(BLOCK_CACHE_BYTES_MAX));
 
 pub(super) struct RocksLog {
     db: RwLock<Option<Arc<Database>>>,
@@ -87,10 +93,14 @@ fn options() -> Options {
     options
 }
 
-/// Makes RocksDB write files that every build of Muster reads, whichever RocksDB it links.
+/// Makes RocksDB write files that every build of Muster reads, whichever RocksDB it links, and whose indexes take little
+/// memory.
 pub(super) fn set_file_format(options: &mut Options) {
     let mut table = BlockBasedOptions::default();
     table.set_format_version(TABLE_FILE_VERSION);
+    // RocksDB keeps a plain index in memory for each file. It reads the parts of this kind through the cache.
+    table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
+    table.set_block_cache(&BLOCK_CACHE);
     options.set_block_based_table_factory(&table);
     options.set_compression_type(DBCompressionType::Lz4);
 }
@@ -240,6 +250,17 @@ impl LogFiles for RocksLog {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_index_of_a_file_stays_on_disk() {
+        let folder = tempfile::tempdir().unwrap();
+        let log = RocksLog::open(&folder.path().join("log"), &folder.path().join("mark")).unwrap();
+        let record = Bytes::from(vec![0; 4_096]);
+        log.write(&Vec::from_iter((0..5_000).map(|index| LogOp::Put { index, record: record.clone() }))).unwrap();
+        log.release_space().unwrap();
+        let in_memory = log.db().unwrap().property_int_value("rocksdb.estimate-table-readers-mem").unwrap().unwrap();
+        assert!(in_memory < 10_000, "{in_memory} bytes for 5,000 blocks");
+    }
 
     #[test]
     fn purged_entries_keep_their_files_until_the_purge_is_synced() {
