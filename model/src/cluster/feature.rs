@@ -208,6 +208,7 @@ features! {
     SlurmsDefaults = 13, "A cluster that is founded at this level has Slurm's defaults for `ScronParameters`, `ProctrackType` and `suspend_grace_time`.";
     MessengerAddresses = 13, "`--mail-user` may have `:` and `#`.";
     StoredRunValues = 14, "A run stores what its listings take from the configuration and the accounts, so later changes do not alter it.";
+    CompressedSnapshots = 14, "Snapshots, and the copies of the state that controllers send to each other, are compressed.";
 }
 
 impl Feature {

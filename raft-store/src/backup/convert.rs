@@ -205,7 +205,7 @@ impl<W: Write> SnapshotWriter<W> {
     }
 
     fn write(&mut self, body: ChunkBody) -> Result<(), BackupError> {
-        let chunk = SnapshotChunk { sequence: self.sequence, body: Some(body) };
+        let chunk = SnapshotChunk::new(self.sequence, body);
         self.sequence += 1;
         Ok(self.target.write_all(&framed(&seal_chunk(&chunk)))?)
     }

@@ -5,11 +5,10 @@ use std::io::{self, Read};
 use bytes::{BufMut, Bytes, BytesMut};
 
 use super::BackupError;
+use crate::encoding::CHUNK_BYTES_READ_MAX;
 
 /// DURABLE: the first bytes of the file. The last of them is the version.
 pub(super) const MAGIC: &[u8; 8] = b"MUSTSNP1";
-/// Largest chunk that is read, bytes.
-const CHUNK_BYTES_READ_MAX: usize = 16 << 20;
 
 /// A chunk with its length.
 pub(super) fn framed(chunk: &Bytes) -> Bytes {

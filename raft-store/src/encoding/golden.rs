@@ -88,7 +88,7 @@ fn snapshot() -> Vec<Sample> {
     let rows = RowsOf { table: 2, rows: vec![row.clone()] };
     let part = PartOf { table: 2, key: b"k".to_vec(), piece: b"xyz".to_vec(), ends: true };
     let footer = Footer { rows: 5, digest: vec![1, 2] };
-    let chunk = |name, sequence, body| Sample::alternative(name, &SnapshotChunk { sequence, body: Some(body) });
+    let chunk = |name, sequence, body| Sample::alternative(name, &SnapshotChunk::new(sequence, body));
     vec![
         Sample::of(&header),
         Sample::alternative("rows_format", &Header { rows_format: 2, ..header.clone() }),
@@ -100,6 +100,7 @@ fn snapshot() -> Vec<Sample> {
         chunk("Rows", 2, ChunkBody::Rows(rows)),
         chunk("Footer", 3, ChunkBody::Footer(footer)),
         chunk("Part", 4, ChunkBody::Part(part)),
+        Sample::alternative("compressed", &SnapshotChunk { sequence: 5, body: None, compressed: b"xyz".to_vec() }),
     ]
 }
 

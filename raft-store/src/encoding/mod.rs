@@ -22,4 +22,6 @@ pub(crate) use rpc::{
     AppendReply, AppendRequest, DigestReply, DigestRequest, ReadIndexReply, ReadIndexRequest, SnapshotReply,
     StatusReply, StatusRequest, TransferReply, TransferRequest, VoteReply, VoteRequest, append_outcome,
 };
-pub(crate) use snapshot::{ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, open_chunk, seal_chunk};
+pub(crate) use snapshot::{
+    CHUNK_BYTES_READ_MAX, ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, open_chunk, seal_chunk,
+};

@@ -2,16 +2,26 @@
 //! A row that is too large for a chunk is sent in parts.
 //!
 //! ```text
-//! crc32c (4, little endian) | SnapshotChunk { sequence, header | rows | part | footer }
+//! crc32c (4, little endian) | SnapshotChunk { sequence, header | rows | part | footer | compressed }
 //! ```
 
+use std::io::{Read, Write};
+
 use bytes::{BufMut, Bytes, BytesMut};
+use flate2::Compression;
+use flate2::bufread::DeflateDecoder;
+use flate2::write::DeflateEncoder;
 use prost::Message;
 
 use super::checksum::crc32c;
 use super::durable::{AppliedRecord, VoteRecord};
 
+/// Largest chunk that is accepted, also after decompression, bytes. A sender of another version may send larger ones than
+/// this program.
+pub(crate) const CHUNK_BYTES_READ_MAX: usize = 16 << 20;
 const CHECKSUM_BYTES: usize = 4;
+/// A fast level, because a higher one would slow a copy down. It leaves less than a third of a history.
+const COMPRESSION: Compression = Compression::new(2);
 
 #[derive(Clone, PartialEq, prost::Message)]
 pub(crate) struct SnapshotChunk {
@@ -19,6 +29,9 @@ pub(crate) struct SnapshotChunk {
     pub(crate) sequence: u64,
     #[prost(oneof = "ChunkBody", tags = "2, 3, 4, 5")]
     pub(crate) body: Option<ChunkBody>,
+    /// In place of `body`: the whole chunk, encoded and then compressed with DEFLATE (RFC 1951).
+    #[prost(bytes = "vec", tag = "14000")]
+    pub(crate) compressed: Vec<u8>,
 }
 
 #[derive(Clone, PartialEq, prost::Oneof)]
@@ -91,6 +104,34 @@ pub(crate) struct Footer {
     pub(crate) digest: Vec<u8>,
 }
 
+impl SnapshotChunk {
+    pub(crate) fn new(sequence: u64, body: ChunkBody) -> SnapshotChunk {
+        SnapshotChunk { sequence, body: Some(body), compressed: Vec::new() }
+    }
+
+    /// The compressed form, unless that is larger.
+    pub(crate) fn compress(self) -> SnapshotChunk {
+        let mut encoder = DeflateEncoder::new(Vec::new(), COMPRESSION);
+        let compressed = encoder.write_all(&self.encode_to_vec()).and_then(|()| encoder.finish());
+        let compressed = compressed.expect("a growing buffer has room");
+        let other = SnapshotChunk { sequence: self.sequence, body: None, compressed };
+        if other.encoded_len() < self.encoded_len() { other } else { self }
+    }
+
+    fn decompress(self) -> Result<SnapshotChunk, String> {
+        if self.compressed.is_empty() {
+            return Ok(self);
+        }
+        let mut bytes = Vec::new();
+        let mut decoder = DeflateDecoder::new(&self.compressed[..]).take(CHUNK_BYTES_READ_MAX as u64 + 1);
+        decoder.read_to_end(&mut bytes).map_err(|error| error.to_string())?;
+        if bytes.len() > CHUNK_BYTES_READ_MAX {
+            return Err(format!("it expands to more than {CHUNK_BYTES_READ_MAX} bytes"));
+        }
+        SnapshotChunk::decode(&bytes[..]).map_err(|error| error.to_string())
+    }
+}
+
 /// Encodes a chunk with its checksum.
 pub(crate) fn seal_chunk(chunk: &SnapshotChunk) -> Bytes {
     let mut bytes = BytesMut::with_capacity(CHECKSUM_BYTES + chunk.encoded_len());
@@ -110,6 +151,7 @@ pub(crate) fn open_chunk(bytes: &[u8], sequence: u64) -> Result<ChunkBody, Strin
         return Err(format!("snapshot chunk {sequence} is damaged"));
     }
     let chunk = SnapshotChunk::decode(body).map_err(|error| format!("snapshot chunk {sequence}: {error}"))?;
+    let chunk = chunk.decompress().map_err(|why| format!("snapshot chunk {sequence} is damaged: {why}"))?;
     if chunk.sequence != sequence {
         return Err(format!("snapshot chunk {} came instead of {sequence}", chunk.sequence));
     }
@@ -121,7 +163,38 @@ mod tests {
     use super::*;
 
     fn footer() -> SnapshotChunk {
-        SnapshotChunk { sequence: 3, body: Some(ChunkBody::Footer(Footer { rows: 5, digest: vec![1, 2] })) }
+        SnapshotChunk::new(3, ChunkBody::Footer(Footer { rows: 5, digest: vec![1, 2] }))
+    }
+
+    fn zeros(bytes: usize) -> ChunkBody {
+        ChunkBody::Part(PartOf { piece: vec![0; bytes], ..PartOf::default() })
+    }
+
+    #[test]
+    fn a_chunk_is_compressed_only_if_that_makes_it_smaller() {
+        let bytes = seal_chunk(&SnapshotChunk::new(3, zeros(10_000)).compress());
+        assert!(bytes.len() < 100, "{}", bytes.len());
+        assert_eq!(open_chunk(&bytes, 3), Ok(zeros(10_000)));
+        assert_eq!(footer().compress(), footer());
+    }
+
+    /// Newer versions must read old files. zlib has made these bytes.
+    #[test]
+    fn a_compressed_chunk_is_plain_deflate() {
+        let compressed = hex::decode("e3605662e360156262640200").unwrap();
+        assert_eq!(SnapshotChunk { sequence: 3, body: None, compressed }.decompress(), Ok(footer()));
+    }
+
+    #[test]
+    fn compressed_data_that_is_wrong_or_expands_too_far_is_an_error() {
+        let open = |chunk: SnapshotChunk| open_chunk(&seal_chunk(&chunk), 3).map(drop).unwrap_err();
+        let huge = SnapshotChunk::new(3, zeros(CHUNK_BYTES_READ_MAX)).compress();
+        assert_eq!(open(huge), "snapshot chunk 3 is damaged: it expands to more than 16777216 bytes");
+        let whole = SnapshotChunk::new(3, zeros(10_000)).compress();
+        for compressed in [vec![0xff; 9], whole.compressed[..whole.compressed.len() / 2].to_vec()] {
+            let why = open(SnapshotChunk { compressed, ..whole.clone() });
+            assert!(why.starts_with("snapshot chunk 3 is damaged: "), "{why}");
+        }
     }
 
     #[test]

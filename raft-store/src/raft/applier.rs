@@ -134,9 +134,11 @@ impl Applier {
     pub(super) fn snapshot(&self) -> io::Result<Option<Snapshot>> {
         let rows = self.state.rows.get().view()?;
         let Some(applied) = rows.applied()? else { return Ok(None) };
-        let digest = self.state.cluster.read().unwrap_or_else(PoisonError::into_inner).digest();
+        let cluster = self.state.cluster.read().unwrap_or_else(PoisonError::into_inner);
+        let (digest, feature_level) = (cluster.digest(), cluster.meta().feature_level);
         let meta = snapshot_meta(&applied).map_err(failure)?;
-        Ok(Some(Snapshot { meta, snapshot: SnapshotData::View(SnapshotView { rows, applied, digest }) }))
+        let view = SnapshotView { rows, applied, digest, feature_level };
+        Ok(Some(Snapshot { meta, snapshot: SnapshotData::View(view) }))
     }
 
     /// Replaces the state and the rows by those of a snapshot.

@@ -9,13 +9,15 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt};
-use muster_model::cluster::{Cluster, Table};
+use muster_model::cluster::{Cluster, Feature, Table};
 use muster_proto::format::FORMAT;
 
 use super::Vote;
 use super::convert::{vote, vote_record};
-use super::snapshot_reader::{CHUNKS_VERSION, SnapshotLoader};
-use crate::encoding::{AppliedRecord, ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, seal_chunk};
+use super::snapshot_reader::{COMPRESSED_CHUNKS, PLAIN_CHUNKS, SnapshotLoader};
+use crate::encoding::{
+    AppliedRecord, CHUNK_BYTES_READ_MAX, ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, seal_chunk,
+};
 use crate::fault::Fault;
 use crate::identity::Identity;
 use crate::store::{RowFiles, RowView, Store};
@@ -24,8 +26,6 @@ use crate::store::{RowFiles, RowView, Store};
 pub const CHUNK_BYTES_MAX: usize = 1 << 20;
 /// Bytes of rows in one chunk. The rest is for keys, lengths, number and checksum.
 pub(crate) const CHUNK_ROW_BYTES_MAX: usize = CHUNK_BYTES_MAX * 3 / 4;
-/// Largest chunk that is accepted, bytes. A sender of another version may send larger ones.
-const CHUNK_BYTES_READ_MAX: usize = 16 << 20;
 
 /// The snapshot data that openraft passes between the state machine and the network.
 pub(crate) enum SnapshotData {
@@ -42,6 +42,8 @@ pub(crate) struct SnapshotView {
     pub(crate) rows: Arc<dyn RowView>,
     pub(crate) applied: AppliedRecord,
     pub(crate) digest: u128,
+    /// The feature level in force at that index. Every program that may read these rows has it.
+    pub(crate) feature_level: u32,
 }
 
 /// New rows, which are durable, and the state that was loaded from them.
@@ -87,7 +89,11 @@ impl Sender {
             Step::Part { table, key, value, sent } => self.part(table, key, value, sent),
             Step::End => return Ok(None),
         };
-        let chunk = SnapshotChunk { sequence: self.sequence, body: Some(body) };
+        let mut chunk = SnapshotChunk::new(self.sequence, body);
+        // An older program reads the header, and then says that it needs a newer version.
+        if self.header.format == COMPRESSED_CHUNKS && self.sequence > 0 {
+            chunk = chunk.compress();
+        }
         self.sequence += 1;
         Ok(Some(seal_chunk(&chunk)))
     }
@@ -130,7 +136,7 @@ pub(crate) fn chunks(
     fault: Fault,
 ) -> BoxStream<'static, Bytes> {
     let header = Header {
-        format: CHUNKS_VERSION,
+        format: if Feature::CompressedSnapshots.is_in(view.feature_level) { COMPRESSED_CHUNKS } else { PLAIN_CHUNKS },
         cluster_id: identity.cluster_id.to_vec(),
         generation: identity.generation,
         vote: vote_record(leader),

@@ -7,8 +7,10 @@ use muster_proto::format::{FORMAT, describe_other};
 
 use crate::encoding::{ChunkBody, Footer, Header, KeyValue, MetaOutline, PartOf, open_chunk};
 
-/// Raise it if older replicas cannot read the new chunks.
-pub(crate) const CHUNKS_VERSION: u32 = 1;
+/// The version of chunks that every release reads.
+pub(super) const PLAIN_CHUNKS: u32 = 1;
+/// The version whose chunks after the header may be compressed. Add another if older replicas cannot read new chunks.
+pub(super) const COMPRESSED_CHUNKS: u32 = 2;
 /// Largest row that is received in parts, bytes.
 const ROW_BYTES_MAX: usize = 256 << 20;
 
@@ -38,7 +40,7 @@ impl RowReader {
         if header.rows_format > FORMAT {
             return Err(describe_other(header.rows_format));
         }
-        if header.format != CHUNKS_VERSION {
+        if ![PLAIN_CHUNKS, COMPRESSED_CHUNKS].contains(&header.format) {
             return Err(format!("its chunks have version {}: use the newer version of Muster", header.format));
         }
         Ok((header, RowReader { sequence: 1, rows: 0, part: None }))

@@ -1,6 +1,7 @@
 //! Snapshots as files, restores, and forced recovery.
 
 use futures::StreamExt;
+use muster_model::cluster::Feature;
 use muster_raft_store::{
     BackupError, Identity, MemoryDisk, OlderJobs, Options, Replica, SoleVoter, StoreKind, inspect, peek, recover,
     restore, survivor,
@@ -48,6 +49,27 @@ async fn a_snapshot_does_not_change_with_later_writes() {
     assert_eq!((info.index, info.digest, info.generation), (index, digest, 1));
     assert_eq!((info.cluster_id, &info.cluster_name[..]), (CLUSTER_ID, "test"));
     assert_eq!(info.rows["Blobs"], 50);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_snapshot_is_compressed_only_when_its_feature_level_is_in_force() {
+    let three = Three::found().await;
+    let leader = &three.replicas[&1];
+    for number in 0..50 {
+        write(leader, number).await.unwrap();
+    }
+    let level = Feature::CompressedSnapshots.level();
+    leader.propose(raise_level_to(level - 1)).await.unwrap();
+    let plain = saved(leader).await;
+    leader.propose(raise_level_to(level)).await.unwrap();
+    let compressed = saved(leader).await;
+    let has_note = |file: &[u8]| file.windows(7).any(|text| text == b"note 42");
+    assert_eq!((has_note(&plain), has_note(&compressed)), (true, false));
+    assert!(compressed.len() < plain.len());
+
+    let store = StoreKind::Memory(MemoryDisk::new(9));
+    let restored = restore(&store, &compressed[..], &new_voter(), OlderJobs::Hold, |_| Ok(None)).unwrap();
+    assert_eq!(open_as(store, restored.identity).await.blob(&note_key(42)).unwrap().unwrap(), "note 42");
 }
 
 #[tokio::test(start_paused = true)]

@@ -128,7 +128,11 @@ pub(crate) fn founding() -> Batch {
 
 /// The command that puts the newest feature level in force.
 pub(crate) fn raise_level() -> Batch {
-    batch(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: FEATURE_LEVEL_MAX }))
+    raise_level_to(FEATURE_LEVEL_MAX)
+}
+
+pub(crate) fn raise_level_to(level: u32) -> Batch {
+    batch(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }))
 }
 
 fn note_text(number: u64) -> String {
