@@ -43,7 +43,7 @@ pub mod x11;
 
 pub use client::{
     CallError, Client, ClientOptions, CurrentControllers, NoRoute, NodeCaller, Question, Route, RouteFinder, STALL,
-    Saving, VALIDITY_MS, Watching, dial, dial_for_relays,
+    Saving, VALIDITY_MS, Watching, dial, dial_for_copy, dial_for_relays,
 };
 pub use connections::shares::{Holder, Share, Shares};
 pub use credentials::{

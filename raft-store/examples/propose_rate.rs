@@ -63,7 +63,6 @@ impl Transport for InProcess {
         to: &Peer,
         kind: RaftKind,
         chunks: BoxStream<'static, Bytes>,
-        _: Duration,
     ) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
         let (to, from) = (self.to(to), self.from);
         async move { to?.handle_stream(from, kind, chunks).await.map_err(Unreachable) }.boxed()

@@ -14,8 +14,9 @@ pub struct Timers {
     pub election_ms: u64,
     /// Longest append on a follower, including its fsync. Heartbeats notice a connection that hangs much sooner.
     pub append_ms_max: u64,
-    /// Longest transfer of a whole snapshot.
-    pub snapshot_ms_max: u64,
+    /// Longest time in which a copy of the state makes no progress. After the last chunk, the network empties its buffers
+    /// and the receiver flushes and installs the rows within it.
+    pub copy_silence_ms_max: u64,
     /// Longest wait of a proposal for a quorum. After that its outcome is unknown.
     pub propose_ms_max: u64,
     /// Longest wait of a ReadIndex for a leader, a quorum and the local apply.
@@ -30,7 +31,7 @@ impl Default for Timers {
             heartbeat_ms: 125,
             election_ms: 400,
             append_ms_max: 60_000,
-            snapshot_ms_max: 600_000,
+            copy_silence_ms_max: 300_000,
             propose_ms_max: 10_000,
             read_index_ms_max: 5_000,
             membership_ms_max: 60_000,

@@ -132,9 +132,8 @@ impl Transport for MarkingTransport {
         to: &Peer,
         kind: RaftKind,
         chunks: BoxStream<'static, Bytes>,
-        timeout: Duration,
     ) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
         let mark = futures::stream::once(std::future::ready(self.mark.add_to(&Bytes::new())));
-        self.inner.stream(to, kind, mark.chain(chunks).boxed(), timeout)
+        self.inner.stream(to, kind, mark.chain(chunks).boxed())
     }
 }

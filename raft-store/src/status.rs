@@ -73,6 +73,17 @@ pub struct MemberState {
     pub voter: bool,
 }
 
+/// How far the leader has come with the copy of the state for one member.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CopyProgress {
+    /// Bytes that were given to the network.
+    pub sent_bytes: u64,
+    /// The estimated part of the rows that these bytes have. It stays below 100.
+    pub percent: u32,
+    /// Why this try has failed. Another one follows after a pause.
+    pub failure: Option<String>,
+}
+
 /// Numbers for `sdiag` and metrics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Metrics {

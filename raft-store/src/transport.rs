@@ -54,7 +54,7 @@ pub trait PeerExchange: Send + Sync {
     fn call(&self, kind: RaftKind, body: Bytes, timeout: Duration) -> BoxFuture<'static, Result<Bytes, Unreachable>>;
 }
 
-/// Carries frames to peers. Each call ends within its time-out, even if the network hangs.
+/// Carries frames to peers. A call with a time-out ends within it, even if the network hangs.
 pub trait Transport: Send + Sync {
     /// Sends a frame, and returns the answer of the peer's [`crate::Replica::handle`].
     fn call(
@@ -69,12 +69,12 @@ pub trait Transport: Send + Sync {
     fn exchange(&self, to: &Peer, timeout: Duration) -> BoxFuture<'static, Result<Arc<dyn PeerExchange>, Unreachable>>;
 
     /// Sends many frames of at most [`crate::CHUNK_BYTES_MAX`], and returns the answer of
-    /// [`crate::Replica::handle_stream`].
+    /// [`crate::Replica::handle_stream`]. It takes only few frames ahead of the peer. It has no time-out: the caller
+    /// drops the future if no frame is taken for too long, and that drops `chunks`.
     fn stream(
         &self,
         to: &Peer,
         kind: RaftKind,
         chunks: BoxStream<'static, Bytes>,
-        timeout: Duration,
     ) -> BoxFuture<'static, Result<Bytes, Unreachable>>;
 }

@@ -24,7 +24,7 @@ mod transport;
 mod unary;
 mod watch;
 
-pub use dial::{dial, dial_for_relays};
+pub use dial::{dial, dial_for_copy, dial_for_relays};
 pub use node::NodeCaller;
 pub use outcome::CallError;
 pub use retries::{Client, Question};

@@ -39,10 +39,9 @@ impl Transport for RaftTransport {
         to: &Peer,
         kind: RaftKind,
         chunks: BoxStream<'static, Bytes>,
-        limit: Duration,
     ) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
         let (transport, link, to) = (self.0.clone(), self.0.link(to.replica, &to.address), to.replica);
-        transport.call_stream(to, link, kind as u32, chunks, limit).boxed()
+        transport.call_stream(to, link, kind as u32, chunks).boxed()
     }
 }
 

@@ -1,5 +1,5 @@
 //! One channel to each of the other replicas. It connects when it is first used, and is opened with a credential. Frequent Raft frames
-//! use a stream that stays open ([`super::exchange`]), all others single calls.
+//! use a stream that stays open ([`super::exchange`]), all others single calls. A snapshot has a channel of its own.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -7,11 +7,11 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::future::BoxFuture;
+use futures::future::{BoxFuture, Either, select};
 use futures::stream::BoxStream;
 use futures::{FutureExt, StreamExt};
 use muster_channel::tls::ExpectedPeer;
-use muster_channel::{Credentials, Platform, dial, seal};
+use muster_channel::{Credentials, Platform, dial, dial_for_copy, seal};
 use muster_proto::durable::ReplicaRow;
 use muster_proto::wire::replica_client::ReplicaClient;
 use muster_proto::wire::{Claim, HealthReport, OpenReplica, RaftFrame, Signed};
@@ -19,7 +19,7 @@ use muster_raft_store::{Identity, Peer, Unreachable};
 use prost::Message;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, timeout};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 
@@ -36,6 +36,8 @@ pub(super) const OPEN: Duration = Duration::from_secs(2);
 const OPEN_PAUSE: Duration = Duration::from_millis(50);
 /// Frames of a snapshot that wait for the network.
 const FRAMES_AHEAD_MAX: usize = 4;
+/// Longest wait for the connection of a snapshot.
+const COPY_CONNECT: Duration = Duration::from_secs(10);
 /// Longest wait for a peer's clock.
 const CLOCK: Duration = Duration::from_millis(500);
 
@@ -174,11 +176,15 @@ impl PeerTransport {
 
     fn dial(&self, address: &str, name: Option<&str>, backoff: &SharedBackoff, limit: Duration) -> CurrentChannel {
         let _runtime = self.raft.as_ref().map(Handle::enter);
-        let wanted = name.map_or_else(ExpectedPeer::any_replica, ExpectedPeer::replica);
-        let (platform, alive) = (self.platform.wanting(&wanted), Arc::new(()));
+        let (platform, alive) = (self.platform_for(name), Arc::new(()));
         let net = PeerNet { inner: platform.net.clone(), backoff: backoff.clone(), alive: Arc::downgrade(&alive) };
         let channel = dial(&Platform { net: Arc::new(net), ..platform }, address, limit);
         CurrentChannel { channel, _alive: alive }
+    }
+
+    /// Its connections accept only the certificate of the replica `name`.
+    fn platform_for(&self, name: Option<&str>) -> Platform {
+        self.platform.wanting(&name.map_or_else(ExpectedPeer::any_replica, ExpectedPeer::replica))
     }
 
     /// Sends one frame, and waits for its answer.
@@ -205,21 +211,19 @@ impl PeerTransport {
         timeout(limit, call).await.unwrap_or_else(|_| Err(unreachable("no answer in time")))
     }
 
-    /// Sends many frames, and waits for one answer.
+    /// Sends many frames, and waits for one answer. They have a connection of their own, so that no heartbeat waits behind them.
     pub(super) async fn call_stream(
         self: Arc<Self>,
         to: u64,
         link: Arc<PeerLink>,
         kind: u32,
         chunks: BoxStream<'static, Bytes>,
-        limit: Duration,
     ) -> Result<Bytes, Unreachable> {
-        let deadline = Instant::now() + limit;
-        let late = |_| unreachable("no answer in time");
         // These futures are boxed and own what they use, or the compiler could not prove that they are Send beside a boxed stream.
-        let token = timeout_at(deadline, self.clone().owned_token(to, link.clone())).await.map_err(late)??;
+        let token = self.clone().owned_token(to, link.clone()).await?;
         let template = self.frame(to, kind, token.clone(), Bytes::new());
-        let sent = timeout_at(deadline, send_all(link.client(), template, chunks)).await.map_err(late)?;
+        let channel = dial_for_copy(&self.platform_for(link.name.as_deref()), &link.address, COPY_CONNECT);
+        let sent = send_all(ReplicaClient::new(channel), template, chunks).await;
         let answer = sent.map_err(|status| unreachable(status.message()))?.into_inner();
         self.owned_accept(link, token, answer).await
     }
@@ -341,12 +345,19 @@ fn send_all(
     mut chunks: BoxStream<'static, Bytes>,
 ) -> BoxFuture<'static, Result<tonic::Response<RaftFrame>, tonic::Status>> {
     let (put, frames) = mpsc::channel(FRAMES_AHEAD_MAX);
-    muster_channel::spawn(async move {
+    let feed = async move {
         while let Some(body) = chunks.next().await {
             if put.send(RaftFrame { body, ..template.clone() }).await.is_err() {
                 return;
             }
         }
-    });
-    async move { client.snapshot(ReceiverStream::new(frames)).await }.boxed()
+    };
+    let call = async move { client.snapshot(ReceiverStream::new(frames)).await }.boxed();
+    // A refusal comes before the last chunk.
+    select(call, feed.boxed())
+        .then(|first| match first {
+            Either::Left((answer, _)) => std::future::ready(answer).boxed(),
+            Either::Right(((), call)) => call,
+        })
+        .boxed()
 }

@@ -82,8 +82,14 @@ fn rpc() -> Vec<Sample> {
 }
 
 fn snapshot() -> Vec<Sample> {
-    let header =
-        Header { format: 1, cluster_id: vec![7; 2], generation: 2, vote: vote(), applied: applied(), rows_format: 0 };
+    let header = Header {
+        format: 1,
+        cluster_id: vec![7; 2],
+        generation: 2,
+        vote: vote(),
+        applied: applied(),
+        ..Header::default()
+    };
     let row = KeyValue { key: b"k".to_vec(), value: b"v".to_vec() };
     let rows = RowsOf { table: 2, rows: vec![row.clone()] };
     let part = PartOf { table: 2, key: b"k".to_vec(), piece: b"xyz".to_vec(), ends: true };
@@ -92,6 +98,7 @@ fn snapshot() -> Vec<Sample> {
     vec![
         Sample::of(&header),
         Sample::alternative("rows_format", &Header { rows_format: 2, ..header.clone() }),
+        Sample::alternative("disk_bytes", &Header { disk_bytes: 9, ..header.clone() }),
         Sample::of(&row),
         Sample::of(&rows),
         Sample::of(&part),

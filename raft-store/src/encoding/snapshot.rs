@@ -63,6 +63,9 @@ pub(crate) struct Header {
     /// The format of the rows. 0: it is 1 or 2, and follows from the row of the table `Meta`.
     #[prost(uint32, tag = "6")]
     pub(crate) rows_format: u32,
+    /// Only in a copy for another replica: about how much of the sender's disk the rows take. 0: not known.
+    #[prost(uint64, tag = "14000")]
+    pub(crate) disk_bytes: u64,
 }
 
 #[derive(Clone, PartialEq, prost::Message)]

@@ -3,6 +3,7 @@
 mod acknowledgements;
 mod applier;
 mod convert;
+mod copies;
 mod log_storage;
 mod network;
 mod notices;
@@ -11,6 +12,7 @@ mod read_ahead;
 mod runtime;
 mod snapshot;
 mod snapshot_reader;
+mod snapshot_receiver;
 mod state_machine;
 #[cfg(test)]
 mod suite;
@@ -21,13 +23,15 @@ pub(crate) use convert::{
     decode_append, decode_vote_reply, encode_append_reply, encode_snapshot_reply, encode_transfer_reply,
     encode_vote_reply, encode_vote_request, position, transfer_request, vote_request,
 };
+pub(crate) use copies::Copies;
 pub(crate) use log_storage::{Log, LogStorage, Voting};
 pub(crate) use network::{HEARTBEAT_ANSWER_MS_MAX, Network};
 pub(crate) use patience::Patience;
 pub(crate) use runtime::seed_this_thread;
 pub use snapshot::CHUNK_BYTES_MAX;
-pub(crate) use snapshot::{CHUNK_ROW_BYTES_MAX, SnapshotData, chunks, receive};
+pub(crate) use snapshot::{CHUNK_ROW_BYTES_MAX, SnapshotData, chunks};
 pub(crate) use snapshot_reader::{Received, RowReader, SnapshotLoader};
+pub(crate) use snapshot_receiver::receive;
 pub(crate) use state_machine::{StateMachine, check_log_covers, snapshot_meta};
 
 use crate::command::{Command, Outcomes};

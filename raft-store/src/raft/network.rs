@@ -2,14 +2,16 @@
 //! to replicate again. It does not pause between heartbeats, and every read sends one. So errors of an exchange are returned after
 //! a pause: otherwise a busy leader would connect to a dead peer for each read.
 //!
-//! openraft cancels no heartbeat, vote or append, even after its leadership has ended. So each call here has a time-out.
+//! openraft cancels no heartbeat, vote or append, even after its leadership has ended. So each such call has a time-out.
+
+mod copy;
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU32, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::future::{BoxFuture, Either, FutureExt};
+use futures::future::{BoxFuture, FutureExt};
 use futures::stream::{BoxStream, Stream, StreamExt};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory};
@@ -20,11 +22,11 @@ use tokio::time::Instant;
 
 use super::acknowledgements::PeerAcknowledgements;
 use super::convert::{
-    decode_append_reply, decode_snapshot_reply, decode_transfer_reply, decode_vote_reply, encode_append,
-    encode_transfer, encode_vote_request,
+    decode_append_reply, decode_transfer_reply, decode_vote_reply, encode_append, encode_transfer, encode_vote_request,
 };
+use super::copies::Copies;
 use super::notices;
-use super::snapshot::{SnapshotData, chunks};
+use super::snapshot::SnapshotData;
 use super::{LogId, Member, Patience, Snapshot, Types, Vote};
 use crate::fault::Fault;
 use crate::identity::{Identity, Peer};
@@ -47,7 +49,10 @@ pub(crate) struct Network {
     pub(crate) transport: Arc<dyn Transport>,
     pub(crate) identity: Identity,
     pub(crate) append_timeout: Duration,
-    pub(crate) snapshot_timeout: Duration,
+    pub(crate) copy_silence_max: Duration,
+    pub(crate) copies: Arc<Copies>,
+    /// Whether reads of the rows block.
+    pub(crate) store_blocks: bool,
     pub(crate) fault: Fault,
     pub(crate) acknowledgements: Arc<PeerAcknowledgements>,
     pub(crate) patience: Arc<Patience>,
@@ -60,7 +65,7 @@ impl RaftNetworkFactory<Types> for Network {
 
     async fn new_client(&mut self, target: u64, node: &Member) -> Link {
         let to = Peer { replica: target, address: node.address.clone() };
-        Link { to, network: self.clone(), unanswered: AtomicU32::new(0) }
+        Link { to, network: self.clone(), unanswered: AtomicU32::new(0), copy_pause: Duration::ZERO }
     }
 }
 
@@ -70,6 +75,8 @@ pub(crate) struct Link {
     network: Network,
     /// Heartbeats in a row that were not answered in time.
     unanswered: AtomicU32,
+    /// The pause after the last copy, which has failed. openraft makes a new link after one that has arrived.
+    copy_pause: Duration,
 }
 
 fn unreachable(why: impl ToString) -> RPCError<Types> {
@@ -131,6 +138,11 @@ impl Link {
             }
             let reply = decode_append_reply(answer?, previous, last).map_err(unreachable)?;
             self.check_reply(&vote, before, &reply)?;
+            // openraft purges no entry that a stream of appends has yet to send. An error ends the stream.
+            if last != previous && self.network.copies.take_abandoned(self.to.replica) {
+                self.log_failed_copy(copy::LOG_TOO_LARGE);
+                return Err(unreachable(copy::LOG_TOO_LARGE));
+            }
             Ok(reply)
         }
     }
@@ -253,16 +265,12 @@ impl RaftNetworkV2<Types> for Link {
         let SnapshotData::View(view) = snapshot.snapshot else {
             return Err(StreamingError::from(unreachable("only a view can be sent")));
         };
-        let (timeout, last) = (self.network.snapshot_timeout, snapshot.meta.last_log_id);
-        let chunks = chunks(view, &vote, &self.network.identity, self.network.fault.clone());
-        let sent = self.network.transport.stream(&self.to, RaftKind::Snapshot, chunks, timeout);
-        let sent = tokio::time::timeout(timeout, sent);
-        let answer = match futures::future::select(Box::pin(sent), Box::pin(cancel)).await {
-            Either::Left((Ok(answer), _)) => answer.map_err(unreachable)?,
-            Either::Left((Err(_), _)) => return Err(unreachable("the snapshot took too long").into()),
-            Either::Right((closed, _)) => return Err(StreamingError::Closed(closed)),
+        let last = snapshot.meta.last_log_id;
+        let answered = tokio::select! {
+            biased;
+            answered = self.copy(view, &vote) => answered?,
+            closed = cancel => return Err(StreamingError::Closed(closed)),
         };
-        let answered = decode_snapshot_reply(answer).map_err(unreachable)?;
         if answered == vote {
             self.network.acknowledgements.note(self.to.replica, &vote, last);
         }

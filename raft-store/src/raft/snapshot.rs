@@ -1,4 +1,4 @@
-//! Sends the rows of a consistent view as a snapshot, and receives one into new rows.
+//! Turns the rows of a consistent view into the chunks of a snapshot.
 //!
 //! ```text
 //! view ─► header | rows … rows | footer ─► new rows + a new Cluster ─► compare digests ─► replace the old ones
@@ -13,14 +13,12 @@ use muster_model::cluster::{Cluster, Feature, Table};
 use muster_proto::format::FORMAT;
 
 use super::Vote;
-use super::convert::{vote, vote_record};
-use super::snapshot_reader::{COMPRESSED_CHUNKS, PLAIN_CHUNKS, SnapshotLoader};
-use crate::encoding::{
-    AppliedRecord, CHUNK_BYTES_READ_MAX, ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, seal_chunk,
-};
+use super::convert::vote_record;
+use super::snapshot_reader::{COMPRESSED_CHUNKS, PLAIN_CHUNKS};
+use crate::encoding::{AppliedRecord, ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, seal_chunk};
 use crate::fault::Fault;
 use crate::identity::Identity;
-use crate::store::{RowFiles, RowView, Store};
+use crate::store::{RowFiles, RowView};
 
 /// Largest chunk, bytes. A larger row is sent in parts.
 pub const CHUNK_BYTES_MAX: usize = 1 << 20;
@@ -69,7 +67,8 @@ enum Step {
     End,
 }
 
-struct Sender {
+/// Makes the chunks of a view. It reads the disk.
+pub(super) struct Sender {
     view: SnapshotView,
     header: Header,
     step: Step,
@@ -78,8 +77,28 @@ struct Sender {
 }
 
 impl Sender {
+    /// `disk_bytes` is for the header.
+    pub(super) fn new(view: SnapshotView, leader: &Vote, identity: &Identity, disk_bytes: u64) -> Sender {
+        let is_compressed = Feature::CompressedSnapshots.is_in(view.feature_level);
+        let header = Header {
+            format: if is_compressed { COMPRESSED_CHUNKS } else { PLAIN_CHUNKS },
+            cluster_id: identity.cluster_id.to_vec(),
+            generation: identity.generation,
+            vote: vote_record(leader),
+            applied: view.applied.clone(),
+            rows_format: FORMAT,
+            disk_bytes,
+        };
+        Sender { view, header, step: Step::Header, sequence: 0, rows: 0 }
+    }
+
+    /// The rows in the chunks so far.
+    pub(super) fn sent_rows(&self) -> u64 {
+        self.rows
+    }
+
     /// The next chunk, or `None` after the footer.
-    fn next(&mut self) -> io::Result<Option<Bytes>> {
+    pub(super) fn next(&mut self) -> io::Result<Option<Bytes>> {
         let body = match std::mem::replace(&mut self.step, Step::End) {
             Step::Header => {
                 self.step = Step::Rows { table: 0, after: None };
@@ -135,15 +154,7 @@ pub(crate) fn chunks(
     identity: &Identity,
     fault: Fault,
 ) -> BoxStream<'static, Bytes> {
-    let header = Header {
-        format: if Feature::CompressedSnapshots.is_in(view.feature_level) { COMPRESSED_CHUNKS } else { PLAIN_CHUNKS },
-        cluster_id: identity.cluster_id.to_vec(),
-        generation: identity.generation,
-        vote: vote_record(leader),
-        applied: view.applied.clone(),
-        rows_format: FORMAT,
-    };
-    let sender = Sender { view, header, step: Step::Header, sequence: 0, rows: 0 };
+    let sender = Sender::new(view, leader, identity, 0);
     let chunks = stream::unfold((sender, fault), |(mut sender, fault)| async move {
         match sender.next() {
             Ok(chunk) => chunk.map(|chunk| (chunk, (sender, fault))),
@@ -154,35 +165,4 @@ pub(crate) fn chunks(
         }
     });
     chunks.boxed()
-}
-
-/// Receives a snapshot into new rows of the store. They come into force only later, when the snapshot is installed.
-pub(crate) async fn receive(
-    store: &dyn Store,
-    identity: &Identity,
-    feature_level_max: u32,
-    mut chunks: BoxStream<'_, Bytes>,
-) -> Result<(Vote, ReceivedSnapshot), String> {
-    let (header, mut loader) = SnapshotLoader::begin(&next_chunk(&mut chunks).await?)?;
-    if header.cluster_id != identity.cluster_id || header.generation != identity.generation {
-        return Err("the snapshot is of another cluster or generation".into());
-    }
-    let rows = store.fresh_rows().map_err(|error| error.to_string())?;
-    while !loader.take(&next_chunk(&mut chunks).await?, &mut |part| rows.fill(part))? {}
-    let cluster = loader.into_cluster().of_level(feature_level_max);
-    let applied = AppliedRecord { installed: Some(header.applied.at), ..header.applied };
-    rows.write(&[], &applied).map_err(|error| error.to_string())?;
-    match rows.persist() {
-        Ok(Some(kept)) if kept == applied => Ok((vote(header.vote), ReceivedSnapshot { rows, cluster, applied })),
-        Ok(_) => Err("the rows were not flushed".into()),
-        Err(error) => Err(error.to_string()),
-    }
-}
-
-async fn next_chunk(chunks: &mut BoxStream<'_, Bytes>) -> Result<Bytes, String> {
-    let bytes = chunks.next().await.ok_or("the snapshot ends too early")?;
-    if bytes.len() > CHUNK_BYTES_READ_MAX {
-        return Err(format!("a snapshot chunk of {} bytes", bytes.len()));
-    }
-    Ok(bytes)
 }

@@ -10,7 +10,8 @@ use tokio::sync::watch;
 
 use super::convert::log_id;
 use super::read_ahead::restore_command;
-use super::snapshot::{ReceivedSnapshot, SnapshotView, chunks, receive};
+use super::snapshot::{ReceivedSnapshot, SnapshotView, chunks};
+use super::snapshot_receiver::receive;
 use super::{Entry, Log, LogStorage, StateMachine, Types, Vote};
 use crate::command::Command;
 use crate::current_rows::CurrentRows;

@@ -9,6 +9,7 @@ use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver;
 use tokio::time::Instant;
 
+use super::log_purge::purge_up_to;
 use super::peer_status::voters_status;
 use super::{Inner, Replica};
 use crate::background::run_in_background;
@@ -97,13 +98,13 @@ async fn release_space(replica: &Inner) -> io::Result<()> {
     // Raft has ended.
     let flushed = replica.raft.metrics().borrow_watched().snapshot.as_ref().map(|snapshot| snapshot.index);
     if let Some(flushed) = flushed {
-        let _ = replica.raft.trigger().purge_log(flushed).await;
+        purge_up_to(replica, flushed).await;
     }
     let _ = replica.raft.trigger().snapshot().await;
     in_background(replica, |state| state.store.log().release_space()).await
 }
 
-async fn in_background<T: Send + 'static>(
+pub(super) async fn in_background<T: Send + 'static>(
     replica: &Inner,
     work: impl FnOnce(&ReplicatedState) -> io::Result<T> + Send + 'static,
 ) -> io::Result<T> {

@@ -6,6 +6,7 @@ mod ballot;
 mod canvass;
 mod disk_space;
 mod election;
+mod log_purge;
 mod members;
 mod open;
 mod peer_requests;
@@ -32,7 +33,7 @@ use crate::fault::Fault;
 use crate::identity::{Identity, Peer};
 use crate::notifications::Events;
 use crate::options::Timers;
-use crate::raft::{Log, Patience, PeerAcknowledgements, Raft};
+use crate::raft::{Copies, Log, Patience, PeerAcknowledgements, Raft};
 use crate::replicated_state::ReplicatedState;
 use crate::skips::SkipMark;
 use crate::status::{Applied, Leadership};
@@ -54,6 +55,9 @@ pub(crate) struct Inner {
     state: Arc<ReplicatedState>,
     pub(crate) identity: Identity,
     timers: Timers,
+    /// See [`crate::Options`].
+    log_keep: u64,
+    copies: Arc<Copies>,
     feature_level_max: u32,
     transport: Arc<dyn Transport>,
     skip_mark: SkipMark,

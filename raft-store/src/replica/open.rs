@@ -86,7 +86,7 @@ async fn start(
     log_interrupted_entry(&**store);
     let skip_mark = SkipMark::read(&**store).map_err(|error| io_error(&**store, error))?;
     let transport = Arc::new(MarkingTransport { mark: skip_mark.clone(), inner: transport });
-    let network = network(&options.timers, identity, transport, loaded.state.fault.clone());
+    let network = network(&options.timers, identity, transport, &loaded.state);
     let raft = start_raft(config, network.clone(), &loaded).await?;
     Ok(Replica::assemble(raft, network, loaded, skip_mark, options))
 }
@@ -152,6 +152,8 @@ impl Replica {
             state: loaded.state,
             identity: network.identity,
             timers: options.timers.clone(),
+            log_keep: options.log_keep,
+            copies: network.copies,
             feature_level_max: options.feature_level_max,
             transport: network.transport,
             skip_mark,
@@ -242,13 +244,15 @@ fn describe_identity(identity: &Identity) -> String {
     )
 }
 
-fn network(timers: &Timers, identity: Identity, transport: Arc<dyn Transport>, fault: Fault) -> Network {
+fn network(timers: &Timers, identity: Identity, transport: Arc<dyn Transport>, state: &ReplicatedState) -> Network {
     Network {
         transport,
         identity,
         append_timeout: Duration::from_millis(timers.append_ms_max),
-        snapshot_timeout: Duration::from_millis(timers.snapshot_ms_max),
-        fault,
+        copy_silence_max: Duration::from_millis(timers.copy_silence_ms_max),
+        copies: Arc::default(),
+        store_blocks: state.store.blocks(),
+        fault: state.fault.clone(),
         acknowledgements: Arc::default(),
         patience: Arc::new(Patience::new(Duration::from_millis(timers.election_ms))),
         is_deserted: Arc::default(),
@@ -271,11 +275,10 @@ fn raft_config(options: &Options) -> Result<Config, OpenError> {
         election_timeout_max: VOTE_MS_MAX + 1,
         // A leader that restarts must win an election first, because its rows may be behind.
         enable_leader_restore: Some(false),
-        install_snapshot_timeout: timers.snapshot_ms_max,
         max_payload_entries: APPEND_ENTRIES_MAX,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(options.snapshot_every.max(1)),
-        max_in_snapshot_log_to_keep: options.log_keep,
-        purge_batch_size: (options.snapshot_every / 8).max(1),
+        // `log_purge` starts the purges.
+        max_in_snapshot_log_to_keep: u64::MAX,
         replication_lag_threshold: options.snapshot_every.max(1).saturating_mul(2),
         api_channel_size: Some(CORE_QUEUE_MAX),
         ..Config::default()

@@ -73,7 +73,13 @@ impl Replica {
         let mark = chunks.next().await.ok_or("the snapshot ends too early")?;
         self.remove_mark(from, kind, mark).await?;
         let level = self.inner.feature_level_max;
-        let (leader, received) = receive(&*self.inner.state.store, &self.inner.identity, level, chunks).await?;
+        let received = receive(&*self.inner.state.store, &self.inner.identity, level, chunks).await;
+        if let Err(why) = &received
+            && self.inner.copies.failures.is_due(from, why)
+        {
+            tracing::warn!(replica = from, why, "the copy of the state from the leader was not taken");
+        }
+        let (leader, received) = received?;
         check_sender(from, &leader)?;
         if received.cluster.meta().feature_level > level {
             let why = format!("the cluster is beyond feature level {level}, the newest that this program supports");

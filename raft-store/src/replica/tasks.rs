@@ -5,7 +5,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 use tokio::task::AbortHandle;
 
-use super::{Inner, agreement, disk_space, election, watchdog};
+use super::{Inner, agreement, disk_space, election, log_purge, watchdog};
 use crate::status::Leadership;
 
 /// They end when this is dropped.
@@ -21,6 +21,7 @@ impl Tasks {
             tokio::spawn(agreement::compare_digests(replica.clone())),
             tokio::spawn(watchdog::watch_writes(replica.clone())),
             tokio::spawn(disk_space::watch_disk(replica.clone())),
+            tokio::spawn(log_purge::purge_loop(replica.clone())),
         ];
         Tasks(tasks.iter().map(|task| task.abort_handle()).collect())
     }

@@ -11,7 +11,7 @@ use super::{Inner, Replica};
 use crate::apply_progress::LOGGED_AFTER;
 use crate::identity::Peer;
 use crate::raft::{LogId, Raft, Types};
-use crate::status::{Leadership, Metrics, Role};
+use crate::status::{CopyProgress, Leadership, Metrics, Role};
 
 /// Pause between two checks of RocksDB's background errors, in milliseconds.
 const STORE_CHECK_MS: u64 = 1_000;
@@ -105,6 +105,11 @@ impl Replica {
             Role::Leader => self.inner.peer_acknowledgements.distrusted(now.term),
             Role::Learner | Role::Follower | Role::Candidate => Vec::new(),
         }
+    }
+
+    /// On a leader: the copy of the state that it sends to this member, if there is one.
+    pub fn copy_progress(&self, replica: u64) -> Option<CopyProgress> {
+        self.inner.copies.progress(replica)
     }
 
     /// Numbers for `sdiag` and metrics.

@@ -301,6 +301,15 @@ impl Store for DiskStore {
         Ok(fresh)
     }
 
+    fn discard_rows(&self, fresh: &dyn RowFiles) -> io::Result<()> {
+        let mut places = self.rows.lock().unwrap_or_else(PoisonError::into_inner);
+        let discarded = places.fresh.take_if(|next| next.place() == fresh.place());
+        // Deleting many files takes long, so it happens without the lock.
+        drop(places);
+        drop(discarded.map(DeletedOnDrop));
+        Ok(())
+    }
+
     fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<ReplacedRows> {
         let mut places = self.rows.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(next) = places.fresh.take_if(|next| next.place() == fresh.place()) else {
@@ -313,8 +322,12 @@ impl Store for DiskStore {
 
     fn room(&self) -> io::Result<Room> {
         let (free, total) = room::free_and_total(&self.directory.path)?;
-        let rows = self.rows.lock().unwrap_or_else(PoisonError::into_inner).current.clone();
-        Ok(Room::new(free.saturating_sub(self.log.unwritten()? + rows.unwritten()?), total))
+        let places = self.rows.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut unwritten = self.log.unwritten()? + places.current.unwritten()?;
+        if let Some(fresh) = &places.fresh {
+            unwritten += fresh.unwritten()?;
+        }
+        Ok(Room::new(free.saturating_sub(unwritten), total))
     }
 
     fn make_reserve(&self) -> io::Result<()> {

@@ -73,6 +73,8 @@ pub(crate) trait LogFiles: Send + Sync {
     fn sync(&self) -> io::Result<()>;
     /// Reads entries `from..to` up to `bytes_max`, but at least one if there is one.
     fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Bytes>>;
+    /// About how much of the disk the entries `from..to` take, bytes. Those that are still in memory may not count.
+    fn bytes(&self, from: u64, to: u64) -> io::Result<u64>;
     /// The last entry.
     fn last(&self) -> io::Result<Option<Bytes>>;
     /// Reads the record of one fact.
@@ -124,6 +126,16 @@ pub(crate) trait RowView: Send + Sync {
     fn applied(&self) -> io::Result<Option<AppliedRecord>>;
     /// Reads rows after the key `after` up to `bytes_max`, but at least one if there is one.
     fn scan(&self, table: Table, after: Option<&[u8]>, bytes_max: usize) -> io::Result<Vec<KeyAndValue>>;
+    /// An estimate that reads no row.
+    fn size(&self) -> io::Result<RowsSize>;
+}
+
+/// The size of all tables together.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct RowsSize {
+    pub(crate) rows: u64,
+    /// What they take on the disk.
+    pub(crate) bytes: u64,
 }
 
 /// All stored data of one replica.
@@ -140,6 +152,8 @@ pub(crate) trait Store: Send + Sync {
     fn rows(&self) -> Arc<dyn RowFiles>;
     /// Empty rows, for a snapshot.
     fn fresh_rows(&self) -> io::Result<Arc<dyn RowFiles>>;
+    /// Deletes `fresh`, unless it is in force or was deleted already.
+    fn discard_rows(&self, fresh: &dyn RowFiles) -> io::Result<()>;
     /// Puts `fresh` in force in one atomic step. `fresh` must be flushed before.
     fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<ReplacedRows>;
     /// The free space on its disk.

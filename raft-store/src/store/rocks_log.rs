@@ -12,7 +12,7 @@ use std::sync::{Arc, LazyLock, Mutex, PoisonError, RwLock};
 use bytes::Bytes;
 use rocksdb::{
     BlockBasedIndexType, BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, DBWithThreadMode, IteratorMode,
-    MultiThreaded, Options, ReadOptions, WriteBatch, WriteOptions,
+    MultiThreaded, Options, Range, ReadOptions, WriteBatch, WriteOptions,
 };
 
 use super::watermark::{SLOT_BYTES, decode_slot, encode_slot};
@@ -210,6 +210,10 @@ impl LogFiles for RocksLog {
         Ok(records)
     }
 
+    fn bytes(&self, from: u64, to: u64) -> io::Result<u64> {
+        Ok(self.db()?.get_approximate_sizes(&[Range::new(&entry_key(from), &entry_key(to))]).iter().sum())
+    }
+
     fn last(&self) -> io::Result<Option<Bytes>> {
         let db = self.db()?;
         let mode = IteratorMode::From(&PAST_ENTRIES, rocksdb::Direction::Reverse);
@@ -260,6 +264,17 @@ mod tests {
         log.release_space().unwrap();
         let in_memory = log.db().unwrap().property_int_value("rocksdb.estimate-table-readers-mem").unwrap().unwrap();
         assert!(in_memory < 10_000, "{in_memory} bytes for 5,000 blocks");
+    }
+
+    #[test]
+    fn the_size_of_entries_is_that_of_their_part_of_the_files() {
+        let folder = tempfile::tempdir().unwrap();
+        let log = RocksLog::open(&folder.path().join("log"), &folder.path().join("mark")).unwrap();
+        let random = || Bytes::from_iter((0..10_000).map(|_| rand::random::<u8>()));
+        log.write(&Vec::from_iter((0..100).map(|index| LogOp::Put { index, record: random() }))).unwrap();
+        log.release_space().unwrap();
+        let bytes = log.bytes(20, 50).unwrap();
+        assert!((280_000..320_000).contains(&bytes), "{bytes}");
     }
 
     #[test]

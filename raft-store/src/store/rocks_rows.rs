@@ -18,7 +18,7 @@ use rocksdb::{DBRawIteratorWithThreadMode, Options, ReadOptions, SnapshotWithThr
 use super::families::{self, CREATED_AT_START_LEVEL, family, family_for_writing};
 use super::flush_gate::FlushGate;
 use super::rocks_log::{BYTES_A_SYNC, Database, MEMTABLES, background_errors, open_error};
-use super::{KeyAndValue, RowFiles, RowView, closed, failure};
+use super::{KeyAndValue, RowFiles, RowView, RowsSize, closed, failure};
 use crate::encoding::AppliedRecord;
 use crate::errors::OpenError;
 
@@ -87,9 +87,7 @@ impl RocksRows {
 
     /// Bytes in memory that will be written to the disk.
     pub(super) fn unwritten(&self) -> io::Result<u64> {
-        let db = self.db()?;
-        let of = |family| Ok(db.property_int_value_cf(&family, MEMTABLES).map_err(failure)?.unwrap_or(0));
-        Table::ALL.into_iter().filter_map(|table| family(&db, table)).map(of).sum()
+        sum_of_tables(&*self.db()?, MEMTABLES)
     }
 
     fn db(&self) -> io::Result<Arc<Database>> {
@@ -109,6 +107,11 @@ fn options() -> Options {
     // anyway.
     options.set_log_level(rocksdb::LogLevel::Fatal);
     options
+}
+
+fn sum_of_tables(db: &Database, property: &str) -> io::Result<u64> {
+    let of = |family| Ok(db.property_int_value_cf(&family, property).map_err(failure)?.unwrap_or(0));
+    Table::ALL.into_iter().filter_map(|table| family(db, table)).map(of).sum()
 }
 
 fn batch_of(db: &Database, rows: &[Row]) -> io::Result<WriteBatch> {
@@ -289,5 +292,10 @@ impl RowView for RocksView {
             bytes += size;
             wanted
         })
+    }
+
+    fn size(&self) -> io::Result<RowsSize> {
+        let rows = sum_of_tables(&self.db, "rocksdb.estimate-num-keys")?;
+        Ok(RowsSize { rows, bytes: sum_of_tables(&self.db, "rocksdb.estimate-live-data-size")? })
     }
 }

@@ -8,6 +8,7 @@
 mod agreement;
 mod backup;
 mod cluster;
+mod copies;
 mod disk;
 mod elections;
 mod faults;

@@ -27,6 +27,10 @@ struct Links {
     cut: BTreeSet<u64>,
     /// Added to the latency of each frame.
     round_trip: Duration,
+    /// How long each chunk of a snapshot takes.
+    chunk_time: Duration,
+    /// Snapshots that have begun.
+    copies: usize,
 }
 
 impl Network {
@@ -46,6 +50,24 @@ impl Network {
 
     pub(crate) fn set_round_trip(&self, round_trip: Duration) {
         self.links.lock().unwrap().round_trip = round_trip;
+    }
+
+    /// It applies to the chunks that are sent from now on.
+    pub(crate) fn set_chunk_time(&self, chunk_time: Duration) {
+        self.links.lock().unwrap().chunk_time = chunk_time;
+    }
+
+    /// How many snapshots have begun.
+    pub(crate) fn copies(&self) -> usize {
+        self.links.lock().unwrap().copies
+    }
+
+    async fn carry(self, chunk: Bytes) -> Bytes {
+        let chunk_time = self.links.lock().unwrap().chunk_time;
+        if !chunk_time.is_zero() {
+            tokio::time::sleep(chunk_time).await;
+        }
+        chunk
     }
 
     fn latency(&self) -> Duration {
@@ -174,9 +196,11 @@ impl Transport for NetworkTransport {
         to: &Peer,
         kind: RaftKind,
         chunks: BoxStream<'static, Bytes>,
-        _: Duration,
     ) -> BoxFuture<'static, Result<Bytes, Unreachable>> {
         let (network, from, to) = (self.network.clone(), self.from, to.replica);
+        network.links.lock().unwrap().copies += 1;
+        let carrier = network.clone();
+        let chunks = chunks.then(move |chunk| carrier.clone().carry(chunk)).boxed();
         async move { network.reach(from, to)?.handle_stream(from, kind, chunks).await.map_err(Unreachable) }.boxed()
     }
 }

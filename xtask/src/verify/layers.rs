@@ -21,7 +21,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "raft-store/src",
-        "coalescing, command, describe, digests, durations, encoding, fault, identity, peak, splitmix64 ← errors, stall, transport \
+        "coalescing, command, describe, digests, durations, encoding, fault, identity, peak, repeats, splitmix64 ← errors, stall, transport \
          ← store ← appender, apply_progress, apply_thread, background, current_rows, options, status \
          ← notifications ← replicated_state, skips ← raft ← replica ← backup",
     ),

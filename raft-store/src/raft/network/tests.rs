@@ -55,7 +55,6 @@ impl Transport for Scripted {
         _: &Peer,
         _: RaftKind,
         _: BoxStream<'static, Bytes>,
-        _: Duration,
     ) -> BoxFuture<'static, Result<Bytes, transport::Unreachable>> {
         unreachable!("only appends are asked")
     }
@@ -78,13 +77,16 @@ fn link() -> (Link, Scripted) {
         transport: Arc::new(peer.clone()),
         identity,
         append_timeout: Duration::from_secs(1),
-        snapshot_timeout: Duration::from_secs(1),
+        copy_silence_max: Duration::from_secs(1),
+        copies: Arc::default(),
+        store_blocks: false,
         fault: Fault::new(),
         acknowledgements: Arc::default(),
         patience: Arc::new(Patience::new(Duration::from_secs(1))),
         is_deserted: Arc::default(),
     };
-    (Link { to: Peer { replica: 2, address: "b:1".into() }, network, unanswered: AtomicU32::new(0) }, peer)
+    let to = Peer { replica: 2, address: "b:1".into() };
+    (Link { to, network, unanswered: AtomicU32::new(0), copy_pause: Duration::ZERO }, peer)
 }
 
 /// What openraft learns from `reply`: the last matching index, "conflict", a higher vote, or "unreachable".

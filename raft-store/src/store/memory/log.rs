@@ -74,6 +74,10 @@ impl LogFiles for MemoryLog {
         })
     }
 
+    fn bytes(&self, from: u64, to: u64) -> io::Result<u64> {
+        Ok(self.read(from, to, usize::MAX)?.iter().map(|record| record.len() as u64).sum())
+    }
+
     fn last(&self) -> io::Result<Option<Bytes>> {
         self.handle.read(|contents| contents.written.entries.last_key_value().map(|(_, record)| record.clone()))
     }

@@ -9,7 +9,7 @@ use muster_model::cluster::{Row, Table};
 
 use super::disk::Handle;
 use crate::encoding::AppliedRecord;
-use crate::store::{KeyAndValue, RowFiles, RowView, closed};
+use crate::store::{KeyAndValue, RowFiles, RowView, RowsSize, closed};
 
 #[derive(Clone, Default)]
 pub(super) struct RowsImage {
@@ -125,5 +125,14 @@ impl RowView for MemoryView {
             first || bytes <= bytes_max
         };
         Ok(rows.take_while(fits).map(|(key, value)| (key.clone(), value.to_vec())).collect())
+    }
+
+    fn size(&self) -> io::Result<RowsSize> {
+        let mut size = RowsSize::default();
+        for (key, value) in self.rows.tables.values().flat_map(|table| table.iter()) {
+            size.rows += 1;
+            size.bytes += (key.len() + value.len()) as u64;
+        }
+        Ok(size)
     }
 }

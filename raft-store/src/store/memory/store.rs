@@ -54,6 +54,14 @@ impl Store for MemoryStore {
         Ok(self.rows_at(place))
     }
 
+    fn discard_rows(&self, fresh: &dyn RowFiles) -> io::Result<()> {
+        self.handle.write(|contents| {
+            if contents.current != fresh.place() {
+                contents.places.remove(&fresh.place());
+            }
+        })
+    }
+
     fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<ReplacedRows> {
         let place = fresh.place();
         let switched = self.handle.write(|contents| {
