@@ -35,6 +35,11 @@ impl Call<'_> {
         }
         // Checked after that, so that a removed replica learns of its removal even if its SlurmctldHost line is gone.
         self.check_joiner(&request)?;
+        // A controller repeats its request until it has the state, and each command would be an entry of the audit.
+        self.read_index().await?;
+        if let Some(row) = self.member.local.read(known).filter(|row| is_repeated(&request, row)) {
+            return Ok(joined(row.replica, false));
+        }
         let admit = AdmitReplica {
             name: request.name,
             address: request.address,
@@ -72,6 +77,13 @@ impl Call<'_> {
         let why = format!("another controller already answers as {name}: two controllers cannot have the same name");
         Err(Refusal::with(errno::SLURM_ERROR, why))
     }
+}
+
+/// Whether the request would change nothing in the row of its store.
+fn is_repeated(request: &JoinCluster, row: &ReplicaRow) -> bool {
+    !row.retired
+        && (&row.name, &row.address, &row.client_address) == (&request.name, &request.address, &request.client_address)
+        && (row.feature_level, &row.version) == (request.feature_level, &request.version)
 }
 
 /// Checks the form of the request.

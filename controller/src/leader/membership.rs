@@ -44,11 +44,18 @@ fn next(term: &Term) -> Option<Step> {
     let names: BTreeSet<String> = term.member.config().map_or_else(BTreeSet::new, |config| {
         config.conf.slurmctld_hosts.iter().map(|host| host.name.clone()).collect()
     });
-    plan(&rows, &term.member.local.replica.members(), &names)
+    let replica = &term.member.local.replica;
+    plan(&rows, &replica.members(), &names, &replica.metrics().matched)
 }
 
-/// The next step. Removals come first, so that a dead voter does not block other changes.
-fn plan(rows: &[ReplicaRow], members: &[MemberState], names: &BTreeSet<String>) -> Option<Step> {
+/// The next step. Removals come first, so that a dead voter does not block other changes. `matched` has the last log
+/// entry of each member.
+fn plan(
+    rows: &[ReplicaRow],
+    members: &[MemberState],
+    names: &BTreeSet<String>,
+    matched: &[(u64, u64)],
+) -> Option<Step> {
     let newest_of =
         |name: &str| rows.iter().filter(|row| row.name == name && !row.retired).map(|row| row.replica).max();
     let member = |id: u64| members.iter().find(|member| member.peer.replica == id);
@@ -62,16 +69,19 @@ fn plan(rows: &[ReplicaRow], members: &[MemberState], names: &BTreeSet<String>) 
             return Some(Step::Remove(row.replica));
         }
     }
+    let mut learners = Vec::new();
     for row in rows.iter().filter(|row| !row.retired) {
         let peer = Peer { replica: row.replica, address: row.address.clone() };
         match member(row.replica) {
             None => return Some(Step::Learn(peer)),
             Some(known) if known.peer != peer => return Some(Step::Learn(peer)),
-            Some(known) if !known.voter && names.contains(&row.name) => return Some(Step::Promote(row.replica)),
+            Some(known) if !known.voter && names.contains(&row.name) => learners.push(row.replica),
             Some(_) => {}
         }
     }
-    None
+    // A learner whose copy of the state takes hours, or fails, must not keep another one waiting.
+    let last_entry = |id: &u64| matched.iter().find(|(replica, _)| replica == id).map(|(_, index)| *index);
+    learners.into_iter().max_by_key(last_entry).map(Step::Promote)
 }
 
 /// Returns whether the step succeeded.
@@ -122,13 +132,22 @@ mod tests {
         let names = BTreeSet::from(["a".to_owned(), "b".to_owned()]);
         let rows = [row(1, "a", false), row(2, "b", false), row(3, "c", false)];
         let mut members = vec![member(1, "a", true)];
-        assert!(matches!(plan(&rows, &members, &names), Some(Step::Learn(peer)) if peer.replica == 2));
+        assert!(matches!(plan(&rows, &members, &names, &[]), Some(Step::Learn(peer)) if peer.replica == 2));
         members.push(member(2, "b", false));
-        assert_eq!(plan(&rows, &members, &names), Some(Step::Promote(2)));
-        members[1].voter = true;
-        assert!(matches!(plan(&rows, &members, &names), Some(Step::Learn(peer)) if peer.replica == 3));
+        assert!(matches!(plan(&rows, &members, &names, &[]), Some(Step::Learn(peer)) if peer.replica == 3));
         members.push(member(3, "c", false));
-        assert_eq!(plan(&rows, &members, &names), None);
+        assert_eq!(plan(&rows, &members, &names, &[]), Some(Step::Promote(2)));
+        members[1].voter = true;
+        assert_eq!(plan(&rows, &members, &names, &[]), None);
+    }
+
+    #[test]
+    fn the_learner_with_the_longest_log_gets_its_vote_first() {
+        let names = BTreeSet::from(["a", "b", "c"].map(str::to_owned));
+        let rows = [row(1, "a", false), row(2, "b", false), row(3, "c", false)];
+        let members = [member(1, "a", true), member(2, "b", false), member(3, "c", false)];
+        assert_eq!(plan(&rows, &members, &names, &[(2, 0), (3, 9)]), Some(Step::Promote(3)));
+        assert_eq!(plan(&rows, &members, &names, &[(2, 9), (3, 0)]), Some(Step::Promote(2)));
     }
 
     #[test]
@@ -136,9 +155,9 @@ mod tests {
         let names = BTreeSet::from(["a".to_owned(), "b".to_owned()]);
         let members = [member(1, "a", true), member(2, "b", true)];
         let rows = [row(1, "a", false), row(2, "b", false), row(3, "b", false)];
-        assert_eq!(plan(&rows, &members, &names), Some(Step::Retire(2)));
+        assert_eq!(plan(&rows, &members, &names, &[]), Some(Step::Retire(2)));
         let rows = [row(1, "a", false), row(2, "b", true), row(3, "b", false)];
-        assert_eq!(plan(&rows, &members, &names), Some(Step::Remove(2)));
-        assert!(matches!(plan(&rows, &members[..1], &names), Some(Step::Learn(peer)) if peer.replica == 3));
+        assert_eq!(plan(&rows, &members, &names, &[]), Some(Step::Remove(2)));
+        assert!(matches!(plan(&rows, &members[..1], &names, &[]), Some(Step::Learn(peer)) if peer.replica == 3));
     }
 }
