@@ -1,6 +1,8 @@
 //! The whole state as the bytes of a file, from the first controller that answers. If that one disconnects, another one starts from the
 //! beginning: parts of two controllers do not fit together, because each ends at its own log entry.
 
+use std::time::Duration;
+
 use muster_proto::wire::controller_client::ControllerClient;
 use muster_proto::wire::{SaveSnapshot, SnapshotPiece, request};
 use tokio::time::{Instant, timeout};
@@ -14,6 +16,9 @@ use crate::REPLY_BYTES_MAX;
 
 /// Controllers that may disconnect before the snapshot is given up.
 const BEGINNINGS_MAX: usize = 5;
+/// Longest wait for the next piece. The controller may have to pass over millions of purged rows. Pings notice much sooner
+/// that it is gone.
+const SILENCE_MAX: Duration = Duration::from_secs(300);
 
 /// A snapshot on its way.
 pub struct Saving {
@@ -74,7 +79,7 @@ impl Saving {
     /// # Errors
     /// [`CallError::Refused`], or [`CallError::Unreachable`] if the controller disconnected.
     pub async fn next(&mut self) -> Result<SnapshotPiece, CallError> {
-        let piece = timeout(self.client.transport.options.one_try, self.pieces.message()).await;
+        let piece = timeout(SILENCE_MAX, self.pieces.message()).await;
         match piece {
             Ok(Ok(Some(SnapshotPiece { failure: Some(failure), .. }))) => Err(CallError::Refused(failure)),
             Ok(Ok(Some(piece))) => Ok(piece),

@@ -1,5 +1,6 @@
 //! If the controller of a snapshot disconnects, another one starts again, a few times.
 
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -7,11 +8,15 @@ use std::time::Duration;
 use muster_channel::{CallError, Client, ClientOptions, NoAuth, Platform, serve};
 use muster_proto::wire::controller_server::{Controller, ControllerServer};
 use muster_proto::wire::{Reply, Signed, SnapshotPiece, Watched};
-use tokio_stream::Iter;
+use tokio_stream::{Stream, StreamExt};
 use tonic::service::Routes;
 use tonic::{Request, Response, Status};
 
-type Pieces<T> = Iter<std::vec::IntoIter<Result<T, Status>>>;
+type Pieces<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
+
+/// A piece with this text comes later than a client with `SHORT_TRY` waits for the answer to a request.
+const LATE: &str = "late";
+const SHORT_TRY: Duration = Duration::from_millis(300);
 
 /// The pieces that it sends to each client, and how many clients it refuses before.
 #[derive(Clone)]
@@ -30,7 +35,13 @@ impl Controller for Door {
         if self.unready.fetch_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok() {
             return Err(Status::unavailable("an election"));
         }
-        Ok(Response::new(tokio_stream::iter(self.pieces.clone())))
+        let pieces = tokio_stream::iter(self.pieces.clone()).then(|piece| async {
+            if piece.as_ref().is_ok_and(|piece| piece.data == LATE) {
+                tokio::time::sleep(SHORT_TRY * 2).await;
+            }
+            piece
+        });
+        Ok(Response::new(Box::pin(pieces)))
     }
 
     async fn call(&self, _: Request<Signed>) -> Result<Response<Reply>, Status> {
@@ -51,9 +62,12 @@ async fn open(pieces: Vec<Result<SnapshotPiece, Status>>, unready: usize) -> Str
 }
 
 fn client(controllers: Vec<String>) -> Client {
-    let patience = Duration::from_secs(20);
+    client_with(controllers, Duration::from_secs(20))
+}
+
+fn client_with(controllers: Vec<String>, one_try: Duration) -> Client {
     let (cluster, host, program) = ("c".to_owned(), "here".to_owned(), "test".to_owned());
-    let options = ClientOptions { cluster, controllers, host, program, one_try: patience, give_up: patience };
+    let options = ClientOptions { cluster, controllers, host, program, one_try, give_up: Duration::from_secs(20) };
     Client::new(Platform::real(), Arc::new(NoAuth::new(0, 0)), options)
 }
 
@@ -89,4 +103,11 @@ async fn a_snapshot_is_given_up_after_some_tries() {
         begun += 1;
     }
     assert_eq!(begun, 5);
+}
+
+#[tokio::test]
+async fn a_piece_may_take_longer_than_the_answer_to_a_request() {
+    let client = client_with(vec![open(vec![piece(LATE, true)], 0).await], SHORT_TRY);
+    let mut saving = client.save_snapshot().await.expect("it begins");
+    assert!(saving.next().await.expect("the piece").ends);
 }

@@ -88,6 +88,10 @@ async fn send(mut snapshot: SavedSnapshot, _room: SemaphorePermit<'static>, out:
         }
         sleep((began.elapsed() * PAUSE_TIMES).min(PAUSE_MAX)).await;
     }
+    // Without the last piece, the command asks another controller.
+    if snapshot.was_cut() {
+        return;
+    }
     let end = SnapshotPiece { index: snapshot.index, ends: true, ..SnapshotPiece::default() };
     let _ = out.send(Ok(end)).await;
 }

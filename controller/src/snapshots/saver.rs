@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use futures::StreamExt;
-use muster_channel::outside::Lane;
+use muster_channel::outside::{Lane, RunningCall};
 use muster_dialect::conf::SnapshotSchedule;
 use muster_proto::wire::{SnapshotFile, SnapshotList};
 use muster_raft_store::SavedSnapshot;
@@ -24,11 +24,13 @@ const PAUSE_TIMES: u32 = 3;
 const NICE: i32 = 10;
 /// A directory that takes longer to list hangs. It is tried again after the same time.
 const LIST_MAX: Duration = Duration::from_secs(10);
+/// One step of the writing hangs after this time. The last one deletes old snapshots, which may be large.
+const STEP_MAX: Duration = Duration::from_secs(300);
 
 const KEY: &str = "muster_snapshot_dir";
 static LISTS: Lane = Lane::new(KEY, 8);
-/// Writing takes long when all is well, so a hang is found by listing the directory meanwhile.
-static WRITES: Lane = Lane::new(KEY, 1).hangs_after(Duration::from_secs(3_600));
+/// Writing may take hours when all is well. So a hang is found by timing each step, and by listing the directory meanwhile.
+static WRITES: Lane = Lane::new(KEY, 1).hangs_after(Duration::MAX);
 
 /// Runs for as long as the controller does.
 pub(crate) async fn run(controller: Arc<ControllerContext>) {
@@ -109,16 +111,21 @@ async fn files_of(folder: &Arc<Folder>) -> io::Result<Vec<SnapshotFile>> {
 fn write(folder: &Folder, mut snapshot: SavedSnapshot, runtime: &Handle, now_s: u64, count: usize) -> io::Result<()> {
     // Linux keeps the priority for each thread. If this fails, the work has the normal one.
     let _ = rustix::process::nice(NICE);
-    let (mut part, mut began) = (folder.begin()?, Instant::now());
+    let (mut part, mut began) = (step(folder, || folder.begin())?, Instant::now());
     while let Some(bytes) = runtime.block_on(snapshot.bytes.next()) {
-        part.write(&bytes)?;
+        step(folder, || part.write(&bytes))?;
         std::thread::sleep(began.elapsed() * PAUSE_TIMES);
         began = Instant::now();
     }
     if snapshot.was_cut() {
         return Err(io::Error::other("the state cannot be read"));
     }
-    let path = folder.finish(part, now_s, count)?;
+    let path = step(folder, || folder.finish(part, now_s, count))?;
     tracing::info!(path = %path.display(), index = snapshot.index, "a snapshot was saved");
     Ok(())
+}
+
+fn step<T>(folder: &Folder, work: impl FnOnce() -> T) -> T {
+    let _running = RunningCall::begin(KEY, folder.directory.display().to_string(), STEP_MAX);
+    work()
 }
