@@ -38,6 +38,7 @@ impl Call<'_> {
     }
 
     /// The membership duty admits and promotes the replicas that the configuration names. This reports its progress.
+    /// While the replica advances, `version` of the answer is a number that changes. Otherwise it is 0.
     async fn add_replica(&self, name: &str) -> ApiResult {
         if !self.is_configured(name) {
             let what = "add the line on every host, run \"scontrol reconfigure\", and start the controller there";
@@ -47,6 +48,15 @@ impl Call<'_> {
         let Some(row) = self.replica_named(name) else {
             return waiting(format!("waits for a controller named {name} with an empty store to ask for admission"));
         };
+        if let Some(copy) = self.member.local.replica.copy_progress(row.replica) {
+            return match copy.failure {
+                Some(why) => waiting(format!("{name} needs a copy of the state, and the last try has failed: {why}")),
+                None => advancing(
+                    format!("{name} receives a copy of the state, about {} % are sent", copy.percent),
+                    copy.sent_bytes,
+                ),
+            };
+        }
         let member = self.member.local.replica.members().into_iter().find(|member| member.peer.replica == row.replica);
         match member {
             Some(member) if member.voter => match self.voters_after_answers().await {
@@ -64,7 +74,7 @@ impl Call<'_> {
                 let metrics = self.member.local.replica.metrics();
                 let matched = metrics.matched.iter().find(|(replica, _)| *replica == row.replica).map_or(0, |it| it.1);
                 let behind = metrics.last_index.saturating_sub(matched);
-                waiting(format!("{name} follows, {behind} entries behind"))
+                advancing(format!("{name} follows, {behind} entries behind"), matched)
             }
             None => waiting(format!("{name} is admitted, and does not follow yet")),
         }
@@ -179,7 +189,11 @@ impl Call<'_> {
 }
 
 fn waiting(what: String) -> ApiResult {
-    Ok(done(what, 0, 0))
+    advancing(what, 0)
+}
+
+fn advancing(what: String, position: u64) -> ApiResult {
+    Ok(done(what, 0, position))
 }
 
 /// Why `removed` must stay. `None`: it may be removed.

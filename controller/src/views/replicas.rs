@@ -91,6 +91,7 @@ fn info(
         Some(false) | None => "learner",
     };
     let room = local.replica.room_of(row.replica);
+    let copy = local.replica.copy_progress(row.replica).unwrap_or_default();
     ReplicaInfo {
         replica: row.replica,
         name: row.name.clone(),
@@ -104,6 +105,9 @@ fn info(
         voter: voter == Some(true),
         disk_free_bytes: room.map_or(0, |room| room.free_bytes),
         disk_full: room.is_some_and(|room| room.is_low()),
+        copy_sent_bytes: copy.sent_bytes,
+        copy_percent: copy.percent,
+        copy_failure: copy.failure.unwrap_or_default(),
         problems: match own {
             true => controller.health.problems(),
             false => member.peer_health.problems(row.replica).unwrap_or_default(),

@@ -1,12 +1,14 @@
 //! Replicas are added and removed while jobs are submitted.
 
-use muster_controller::Controller;
+use std::time::Duration;
+
+use muster_controller::{Controller, Settings};
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_proto::wire::change_replica::Change;
-use muster_proto::wire::{ChangeReplica, ListReplicas, Reconfigure, TransferLeader, reply, request};
+use muster_proto::wire::{ChangeReplica, ListAudit, ListReplicas, Reconfigure, TransferLeader, reply, request};
 use muster_raft_store::MemoryDisk;
 
-use crate::stage::{ALICE, call, client_of, conf, found, jobs, refused, soon, start, submit};
+use crate::stage::{ALICE, call, client_of, conf, found, jobs, refused, settings, soon, start, start_with, submit};
 
 /// Controllers by name. The first one founded the cluster.
 struct Cluster {
@@ -172,5 +174,42 @@ async fn a_second_controller_of_a_name_that_answers_is_not_admitted() {
     assert!(twin.cluster_id().is_none());
     assert_eq!(cluster.voters().await, ["a", "b"]);
     twin.stop().await;
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn a_controller_without_room_says_so_delays_no_other_and_is_admitted_only_once() {
+    let start = async |name: &str, disk: &MemoryDisk, known| {
+        let mut settings = Settings { snapshot_every: Some(5), ..settings(name, disk, known) };
+        settings.timers.look_again = Duration::from_millis(20);
+        settings.timers.raft.membership_ms_max = 500;
+        (name.to_owned(), start_with(settings).await)
+    };
+    let mut cluster = Cluster { running: vec![start("a", &MemoryDisk::new(1), Vec::new()).await] };
+    found(&cluster.running[0].1).await;
+    let root = client_of(0, cluster.addresses());
+    for _ in 0..20 {
+        submit(&client_of(ALICE, cluster.addresses()), "job").await;
+    }
+    let until = async |cluster: &Cluster, name, text: &str| {
+        while !cluster.change(name, Change::Add).await.1.starts_with(text) {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    };
+
+    let full = MemoryDisk::new(2);
+    full.set_free_bytes(100 << 20);
+    cluster.running.push(start("b", &full, cluster.addresses()).await);
+    let no_room = "b needs a copy of the state, and the last try has failed: the receiver's disk has no room";
+    soon(until(&cluster, "b", no_room)).await;
+    cluster.running.push(start("c", &MemoryDisk::new(3), cluster.addresses()).await);
+    soon(until(&cluster, "c", "c votes")).await;
+    full.set_free_bytes(10 << 30);
+    soon(until(&cluster, "b", "b votes")).await;
+
+    let asked = request::Body::ListAudit(ListAudit { max_rows: 1_000, ..ListAudit::default() });
+    let reply::Body::Audit(audit) = call(&root, asked).await else { panic!("no audit") };
+    let admits_b = |detail: &str| detail.starts_with("name=b ");
+    assert_eq!(audit.entries.iter().filter(|it| it.action == "admit-replica" && admits_b(&it.detail)).count(), 1);
     cluster.stop().await;
 }

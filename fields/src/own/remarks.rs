@@ -66,7 +66,8 @@ fn voters(lines: &[Replica]) -> Option<Remark> {
         return None;
     }
     let answers = |line: &&Replica| line.votes && matches!(line.role.as_str(), "leader" | "follower");
-    let answers = lines.iter().filter(answers).count();
+    // A voter acknowledges no change before it has its copy of the state.
+    let answers = lines.iter().filter(answers).filter(|line| copy(line).is_none()).count();
     let more = match answers.checked_sub(voters / 2 + 1) {
         None => "that is no majority, so nothing can be changed".to_owned(),
         Some(0) => "no further controller may fail".to_owned(),
@@ -92,10 +93,23 @@ fn of_replica(line: &Replica) -> Vec<Remark> {
         );
         remarks.push(Remark::finding(Alert::DiskFillsUp, text));
     }
+    remarks.extend(copy(line));
     if let Some(told) = &line.problems_told {
         remarks.push(Remark::finding(Alert::ControllerCannotServe, format!("{told}.")));
     }
     remarks
+}
+
+fn copy(line: &Replica) -> Option<Remark> {
+    let Replica { name, copy_sent_bytes, copy_percent, copy_failure, .. } = line;
+    let text = if !copy_failure.is_empty() {
+        format!("{name} needs a copy of the state, and the last try has failed: {copy_failure}.")
+    } else if *copy_sent_bytes > 0 {
+        format!("{name} receives a copy of the state: {} MiB are sent, about {copy_percent} %.", copy_sent_bytes >> 20)
+    } else {
+        return None;
+    };
+    Some(Remark::note(text))
 }
 
 fn versions(lines: &[Replica]) -> Option<Remark> {

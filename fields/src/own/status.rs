@@ -50,6 +50,12 @@ pub struct Replica {
     /// 0: not known.
     pub(super) disk_free_bytes: u64,
     pub(super) disk_full: bool,
+    /// Of the copy of the state that the leader sends to it. 0: there is none.
+    pub(super) copy_sent_bytes: u64,
+    /// The estimated part of that copy that was sent.
+    pub(super) copy_percent: u32,
+    /// Why that copy has failed; empty: it has not. Another one follows.
+    pub(super) copy_failure: String,
     /// What keeps it from serving; empty: nothing.
     problems: String,
     /// The same as a sentence for operators.
@@ -174,6 +180,9 @@ fn merge(list: Option<&ReplicaList>, pongs: &[ControllerAnswer]) -> Vec<Replica>
             votes: false,
             disk_free_bytes: 0,
             disk_full: false,
+            copy_sent_bytes: 0,
+            copy_percent: 0,
+            copy_failure: String::new(),
             problems: pong.map(|pong| reasons(&pong.problems)).unwrap_or_default(),
             problems_told: pong.and_then(|pong| tell_problems(name, &pong.problems)),
         });
@@ -222,6 +231,9 @@ fn of_replica(info: &ReplicaInfo) -> Replica {
         votes: info.voter,
         disk_free_bytes: info.disk_free_bytes,
         disk_full: info.disk_full,
+        copy_sent_bytes: info.copy_sent_bytes,
+        copy_percent: info.copy_percent,
+        copy_failure: info.copy_failure.clone(),
         problems: reasons(&info.problems),
         problems_told: tell_problems(&info.name, &info.problems),
     }
@@ -300,6 +312,28 @@ mod tests {
         let list = ReplicaList { replicas: vec![info("a"), info("b"), info("c")], ..ReplicaList::default() };
         let lines = merge(Some(&list), &[("a".to_owned(), "h:1".to_owned(), Answer::Pong(Pong::default()))]);
         assert_eq!(remarks(Some(&list), &lines), ["2 of 3 voters answer: no further controller may fail."]);
+    }
+
+    #[test]
+    fn a_voter_that_waits_for_its_copy_is_not_counted_and_the_remark_has_the_progress() {
+        let voter = |name: &str, copy_sent_bytes, copy_failure: &str| ReplicaInfo {
+            name: name.into(),
+            role: "follower".into(),
+            voter: true,
+            copy_sent_bytes,
+            copy_percent: 40,
+            copy_failure: copy_failure.into(),
+            ..ReplicaInfo::default()
+        };
+        let replicas = vec![voter("a", 0, ""), voter("b", 3 << 20, ""), voter("c", 0, "no room")];
+        let list = ReplicaList { replicas, ..ReplicaList::default() };
+        let lines: Vec<Replica> = list.replicas.iter().map(of_replica).collect();
+        let expected = [
+            "1 of 3 voters answer: that is no majority, so nothing can be changed.",
+            "b receives a copy of the state: 3 MiB are sent, about 40 %.",
+            "c needs a copy of the state, and the last try has failed: no room.",
+        ];
+        assert_eq!(remarks(Some(&list), &lines), expected);
     }
 
     #[test]

@@ -115,7 +115,12 @@ pub(super) fn check_replicas(findings: &mut Findings, pinged: &[ControllerAnswer
     for replica in &list.replicas {
         let name = &replica.name;
         let votes = replica.voter && ["leader", "follower"].contains(&&replica.role[..]);
-        if votes {
+        if !replica.copy_failure.is_empty() {
+            let what = format!("its copy of the state has failed: {}", replica.copy_failure);
+            findings.add(Check::Controllers, Level::Failed, name, &what, Advice::READ_LOG);
+        } else if replica.copy_sent_bytes > 0 {
+            findings.add(Check::Controllers, Level::Warning, name, "receives a copy of the state", Advice::ASK_STATUS);
+        } else if votes {
             findings.ok(Check::Controllers, name, "votes");
         } else {
             let what = format!("the leader sees it as {}", replica.role);
