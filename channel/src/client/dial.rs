@@ -15,8 +15,8 @@ use crate::server::{RELAY_MARK, RELAY_WINDOW_BYTES, WINDOW_BYTES_MAX};
 
 /// A silent peer of a daemon is detected within twice this time.
 pub(super) const DAEMON_KEEP_ALIVE: Duration = Duration::from_secs(5);
-/// A ping waits behind all data in the socket's buffer, which takes many seconds on a slow link.
-const COPY_PING_ANSWER_MAX: Duration = Duration::from_secs(30);
+/// A ping on the connection of a copy waits behind all data in the socket's buffer, which takes minutes on a slow link.
+const COPY_PING_ANSWER_MAX: Duration = Duration::from_secs(600);
 
 /// A connection to `address` (`host:port`), which is opened at its first use and reopened when it breaks.
 ///
@@ -26,7 +26,7 @@ pub fn dial(platform: &Platform, address: &str, connect_timeout: Duration) -> Ch
     lazy_channel(&endpoint(DAEMON_KEEP_ALIVE), connector(platform, address, connect_timeout))
 }
 
-/// As [`dial`], for a connection that carries only a copy of the state. A silent peer is detected within about 35 s.
+/// As [`dial`], for a connection that carries only a copy of the state. The caller has to detect a silent peer.
 pub fn dial_for_copy(platform: &Platform, address: &str, connect_timeout: Duration) -> Channel {
     let endpoint = endpoint(DAEMON_KEEP_ALIVE).keep_alive_timeout(COPY_PING_ANSWER_MAX);
     lazy_channel(&endpoint, connector(platform, address, connect_timeout))

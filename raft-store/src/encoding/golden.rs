@@ -58,7 +58,7 @@ fn rpc() -> Vec<Sample> {
     let entries = vec![Bytes::from_static(b"xyz")];
     let request =
         AppendRequest { vote: vote(), previous: last, committed: Some(position(8, 40)), entries, is_deserted: false };
-    let status = StatusReply { applied: 41, free_bytes: 7, low_bytes: 9, slowest_write_ms: 0 };
+    let status = StatusReply { applied: 41, free_bytes: 7, low_bytes: 9, ..StatusReply::default() };
     vec![
         Sample::of(&request),
         Sample::alternative("deserted", &AppendRequest { is_deserted: true, ..request }),
@@ -77,6 +77,7 @@ fn rpc() -> Vec<Sample> {
         Sample::of(&StatusRequest {}),
         Sample::of(&status),
         Sample::alternative("slow", &StatusReply { slowest_write_ms: 5, ..status }),
+        Sample::alternative("receiving", &StatusReply { is_receiving: Some(true), ..status }),
         Sample::of(&SnapshotReply { vote: vote() }),
     ]
 }

@@ -58,6 +58,8 @@ pub(crate) struct Inner {
     /// See [`crate::Options`].
     log_keep: u64,
     copies: Arc<Copies>,
+    /// Each copy of the state that this replica receives holds a clone.
+    receiving: Arc<()>,
     feature_level_max: u32,
     transport: Arc<dyn Transport>,
     skip_mark: SkipMark,

@@ -154,6 +154,7 @@ impl Replica {
             timers: options.timers.clone(),
             log_keep: options.log_keep,
             copies: network.copies,
+            receiving: Arc::default(),
             feature_level_max: options.feature_level_max,
             transport: network.transport,
             skip_mark,

@@ -70,6 +70,7 @@ impl Replica {
         if let Some(why) = self.inner.fault.why() {
             return Err(why);
         }
+        let _receiving = self.inner.receiving.clone();
         let mark = chunks.next().await.ok_or("the snapshot ends too early")?;
         self.remove_mark(from, kind, mark).await?;
         let level = self.inner.feature_level_max;

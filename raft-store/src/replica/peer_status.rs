@@ -1,5 +1,6 @@
 //! Replicas request each other's status: the applied index, and the free space and speed of the disk.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -39,6 +40,7 @@ impl Replica {
         let applied = self.inner.state.applied.borrow().index;
         let (free_bytes, low_bytes) = self.room().map_or((0, 0), |room| (room.free_bytes, room.low_bytes));
         let slowest_write_ms = u64::try_from(self.inner.slowest_write().as_millis()).unwrap_or(u64::MAX);
-        StatusReply { applied, free_bytes, low_bytes, slowest_write_ms }
+        let is_receiving = Some(Arc::strong_count(&self.inner.receiving) > 1);
+        StatusReply { applied, free_bytes, low_bytes, slowest_write_ms, is_receiving }
     }
 }

@@ -98,6 +98,15 @@ async fn a_copy_without_progress_begins_again() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_copy_that_its_receiver_no_longer_knows_begins_again_soon() {
+    let pair = Pair::new().await;
+    pair.begin_copy(DAY).await;
+    pair.network.set_chunk_time(Duration::ZERO);
+    let learner = open(&pair.network, &MemoryDisk::new(3), 2).await;
+    assert!(Pair { learner, ..pair }.is_copied_within(SECOND * 20).await);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_busy_leader_keeps_the_log_for_a_copy_and_purges_it_afterwards() {
     let pair = Pair::new().await;
     pair.begin_copy(SECOND * 10).await;

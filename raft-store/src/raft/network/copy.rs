@@ -5,6 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt};
 use openraft::errors::RPCError;
+use prost::Message;
 use tokio::sync::watch;
 
 use super::super::convert::decode_snapshot_reply;
@@ -13,6 +14,7 @@ use super::super::snapshot::{Sender, SnapshotView};
 use super::super::{Types, Vote};
 use super::{HEARTBEAT_ANSWER_MS_MAX, Link, unreachable};
 use crate::background::run_in_background;
+use crate::encoding::StatusReply;
 use crate::status::CopyProgress;
 use crate::transport::RaftKind;
 
@@ -20,6 +22,11 @@ use crate::transport::RaftKind;
 const PAUSE_FIRST: Duration = Duration::from_millis(250);
 /// Longest such pause. An operator who has removed the cause waits so long at most.
 const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// Pause between two questions whether the peer still receives the copy.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+/// So many answers that it does not. They take longer than the transport needs to connect.
+const DENIALS_MAX: u32 = 3;
 
 /// Why a copy or its catch-up is abandoned.
 pub(super) const LOG_TOO_LARGE: &str =
@@ -29,7 +36,7 @@ impl Link {
     /// Returns the vote of the peer. A copy that fails returns after a pause.
     pub(super) async fn copy(&mut self, view: SnapshotView, vote: &Vote) -> Result<Vote, RPCError<Types>> {
         // A peer that is away is no failed copy: the majority may need it as soon as it returns.
-        self.call(RaftKind::Status, Bytes::new(), Duration::from_millis(HEARTBEAT_ANSWER_MS_MAX)).await?;
+        self.status().await?;
         let copy = self.network.copies.begin(self.to.replica, view.applied.at.index);
         match self.send(view, vote, &copy).await {
             Ok(answered) => {
@@ -71,8 +78,28 @@ impl Link {
                 decode_snapshot_reply(answer.map_err(|why| why.0)?)
             }
             () = copy.abandoned.notified() => Err(LOG_TOO_LARGE.to_owned()),
+            () = self.until_lost() => Err("its connection is lost".to_owned()),
             () = until_silent(copy.progress.subscribe(), silence_max) => {
                 Err(format!("it has made no progress for {} s", silence_max.as_secs()))
+            }
+        }
+    }
+
+    async fn status(&self) -> Result<StatusReply, RPCError<Types>> {
+        let answer = self.call(RaftKind::Status, Bytes::new(), Duration::from_millis(HEARTBEAT_ANSWER_MS_MAX)).await?;
+        StatusReply::decode(answer).map_err(unreachable)
+    }
+
+    /// Returns when the peer keeps saying that it receives nothing. After an outage, TCP may need minutes to notice that. No
+    /// answer is no evidence, because the copy may fill a slow link.
+    async fn until_lost(&self) {
+        let mut denials = 0;
+        while denials < DENIALS_MAX {
+            tokio::time::sleep(POLL_INTERVAL).await;
+            match self.status().await.ok().and_then(|status| status.is_receiving) {
+                Some(true) => denials = 0,
+                Some(false) => denials += 1,
+                None => {}
             }
         }
     }
