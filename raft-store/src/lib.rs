@@ -56,7 +56,7 @@ pub use identity::{Identity, Peer, StoreState};
 pub use notifications::Events;
 pub use options::{Options, Timers};
 pub use raft::CHUNK_BYTES_MAX;
-pub use replica::{ENTRY_BYTES_MAX, Proposed, Replica};
+pub use replica::{ENTRY_BYTES_MAX, FoundRows, Proposed, Replica};
 pub use status::{Applied, CopyProgress, IndexedNotification, Leadership, MemberState, Metrics, Notification, Role};
 pub use store::{KeyAndValue, MemoryDisk, Room, StoreKind, peek};
 pub use transport::{PeerExchange, RaftKind, Transport, Unreachable};

@@ -40,6 +40,7 @@ use crate::status::{Applied, Leadership};
 use crate::transport::Transport;
 
 pub use propose::{ENTRY_BYTES_MAX, Proposed};
+pub use reads::FoundRows;
 
 /// A running replica. Its tasks end with the last clone of this handle.
 #[derive(Clone)]

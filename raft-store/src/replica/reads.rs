@@ -1,6 +1,7 @@
 //! Reads rows that are only on disk: blobs and the history.
 
 use std::io;
+use std::ops::ControlFlow;
 
 use bytes::Bytes;
 use muster_model::cluster::{BlobKey, Row, Table};
@@ -15,6 +16,18 @@ use crate::store::{CLOSED, KeyAndValue, RowFiles, failure};
 const READ_ROWS_MAX: usize = 100_000;
 /// Chunks of one blob. The largest has 64 MiB in chunks of 512 KiB, which is half of this.
 const BLOB_CHUNKS_MAX: usize = 256;
+
+/// Rows that one search looks at: a few milliseconds of work.
+const SEARCHED_ROWS_MAX: usize = 4_096;
+
+/// The result of [`Replica::find_rows`].
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct FoundRows {
+    /// In the order of their keys.
+    pub rows: Vec<KeyAndValue>,
+    /// The key at which the search continues. `None`: the range has no more rows.
+    pub next: Option<Vec<u8>>,
+}
 
 impl Replica {
     /// The bytes of a script or environment. `None`: unknown, or not complete yet.
@@ -40,6 +53,32 @@ impl Replica {
         limit: usize,
     ) -> Result<Vec<KeyAndValue>, ReadError> {
         self.read_rows(|rows| rows.range(table, from, to, limit.min(READ_ROWS_MAX)))
+    }
+
+    /// The first rows with keys `from..to` whose value `is_wanted`, at most `limit`. A long search returns early, and says where
+    /// it continues.
+    pub fn find_rows(
+        &self,
+        table: Table,
+        (from, to): (&[u8], &[u8]),
+        limit: usize,
+        is_wanted: &dyn Fn(&[u8]) -> bool,
+    ) -> Result<FoundRows, ReadError> {
+        self.read_rows(|rows| {
+            let (mut found, mut searched) = (FoundRows::default(), 0);
+            rows.visit(table, from, to, &mut |key, value| {
+                if found.rows.len() == limit || searched == SEARCHED_ROWS_MAX {
+                    found.next = Some(key.to_vec());
+                    return ControlFlow::Break(());
+                }
+                searched += 1;
+                if is_wanted(value) {
+                    found.rows.push((key.to_vec(), value.to_vec()));
+                }
+                ControlFlow::Continue(())
+            })?;
+            Ok(found)
+        })
     }
 
     /// One row.

@@ -105,6 +105,8 @@ pub(crate) trait RowFiles: Send + Sync {
     fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
     /// Reads rows `from..to` in the order of their keys, at most `limit`.
     fn range(&self, table: Table, from: &[u8], to: Option<&[u8]>, limit: usize) -> io::Result<Vec<KeyAndValue>>;
+    /// Shows `visit` the rows `from..to` in the order of their keys, until it breaks. No row is copied.
+    fn visit(&self, table: Table, from: &[u8], to: &[u8], visit: &mut RowVisitor<'_>) -> io::Result<()>;
     /// The applied record, flushed or not.
     fn applied(&self) -> io::Result<Option<AppliedRecord>>;
     /// Flushes all tables together. Returns the applied record that would be left after a power failure.
@@ -119,6 +121,9 @@ pub(crate) trait RowFiles: Send + Sync {
 
 /// Key and value of a row.
 pub type KeyAndValue = (Vec<u8>, Vec<u8>);
+
+/// Gets the key and the value of each row.
+pub(crate) type RowVisitor<'a> = dyn FnMut(&[u8], &[u8]) -> std::ops::ControlFlow<()> + 'a;
 
 /// A consistent view of the rows.
 pub(crate) trait RowView: Send + Sync {

@@ -18,7 +18,7 @@ use rocksdb::{DBRawIteratorWithThreadMode, Options, ReadOptions, SnapshotWithThr
 use super::families::{self, CREATED_AT_START_LEVEL, family, family_for_writing};
 use super::flush_gate::FlushGate;
 use super::rocks_log::{BYTES_A_SYNC, Database, MEMTABLES, background_errors, open_error};
-use super::{KeyAndValue, RowFiles, RowView, RowsSize, closed, failure};
+use super::{KeyAndValue, RowFiles, RowView, RowVisitor, RowsSize, closed, failure};
 use crate::encoding::AppliedRecord;
 use crate::errors::OpenError;
 
@@ -218,6 +218,21 @@ impl RowFiles for RocksRows {
         let mut rows = db.raw_iterator_cf_opt(&family, options);
         rows.seek(from);
         collect(rows, limit, |_, _| true)
+    }
+
+    fn visit(&self, table: Table, from: &[u8], to: &[u8], visit: &mut RowVisitor<'_>) -> io::Result<()> {
+        let db = self.db()?;
+        let Some(family) = family(&db, table) else { return Ok(()) };
+        let mut options = ReadOptions::default();
+        options.set_iterate_upper_bound(to);
+        // A long scan reads each block once, and would push all others out of the cache.
+        options.fill_cache(false);
+        let mut rows = db.raw_iterator_cf_opt(&family, options);
+        rows.seek(from);
+        while rows.item().is_some_and(|(key, value)| visit(key, value).is_continue()) {
+            rows.next();
+        }
+        rows.status().map_err(failure)
     }
 
     fn applied(&self) -> io::Result<Option<AppliedRecord>> {

@@ -9,7 +9,7 @@ use muster_model::cluster::{Row, Table};
 
 use super::disk::Handle;
 use crate::encoding::AppliedRecord;
-use crate::store::{KeyAndValue, RowFiles, RowView, RowsSize, closed};
+use crate::store::{KeyAndValue, RowFiles, RowView, RowVisitor, RowsSize, closed};
 
 #[derive(Clone, Default)]
 pub(super) struct RowsImage {
@@ -79,6 +79,16 @@ impl RowFiles for MemoryRows {
         self.read(|image| {
             let wanted = image.written.from(table, from).take_while(|(key, _)| to.is_none_or(|to| &key[..] < to));
             wanted.take(limit).map(|(key, value)| (key.clone(), value.to_vec())).collect()
+        })
+    }
+
+    fn visit(&self, table: Table, from: &[u8], to: &[u8], visit: &mut RowVisitor<'_>) -> io::Result<()> {
+        self.read(|image| {
+            for (key, value) in image.written.from(table, from) {
+                if &key[..] >= to || visit(key, value).is_break() {
+                    break;
+                }
+            }
         })
     }
 
