@@ -87,6 +87,7 @@ fn main() {
         .boxed(".muster.durable.NodeRow.fault_record")
         .boxed(".muster.durable.OutboxRow.interruption")
         .boxed(".muster.wire.ReplicaList.automation")
+        .boxed(".muster.wire.ListHistory.conditions")
         .boxed(".muster.durable.Answer.coded")
         .boxed(".muster.durable.AuditRow.coded")
         // The queue of each session has room for 32 messages from the start.

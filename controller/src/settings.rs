@@ -57,6 +57,8 @@ pub struct Settings {
     pub raft_runtime: Option<Handle>,
     /// The runtime that builds listings and estimates. `None`: that of requests.
     pub listing_runtime: Option<Handle>,
+    /// The same for listings that read the history from the disk, so that they cannot delay the other listings.
+    pub history_runtime: Option<Handle>,
     /// Seed for election time-outs, for the simulation.
     pub random_seed: Option<u64>,
     /// After so many entries, rows are flushed and the log before them is purged. A part of it is kept for followers that were briefly
@@ -95,6 +97,10 @@ impl Settings {
     /// The runtime for work that takes long and may wait.
     pub(crate) fn listing_handle(&self) -> Handle {
         self.listing_runtime.clone().unwrap_or_else(Handle::current)
+    }
+
+    pub(crate) fn history_handle(&self) -> Handle {
+        self.history_runtime.clone().unwrap_or_else(Handle::current)
     }
 }
 

@@ -15,6 +15,12 @@ impl fmt::Display for TaskRange {
 }
 
 impl TaskRange {
+    /// Whether `task` is one of its tasks.
+    #[must_use]
+    pub fn has(&self, task: u32) -> bool {
+        self.first <= task && task <= self.last && (task - self.first).is_multiple_of(self.step.max(1))
+    }
+
     /// The number of its tasks.
     #[must_use]
     pub fn count(&self) -> u64 {

@@ -190,6 +190,7 @@ impl World {
             timers,
             raft_runtime: None,
             listing_runtime: None,
+            history_runtime: None,
             random_seed: Some(mixed(self.seed, &format!("{name} raft {start}"))),
             // Frequent enough that runs include purges, and followers that need a snapshot.
             snapshot_every: (!shape.crowd).then_some(SNAPSHOT_EVERY),

@@ -133,11 +133,14 @@ impl Client {
             let client = if needs_admin_host(&body) { self.as_host() } else { self };
             return client.ask(client.inner.question(body)).await;
         };
+        let is_told = stale::is_told(&body);
         let (answer, age) = tokio::select! {
             answer = self.inner.call_stale(body) => answer?,
             why = self.not_reached() => return Err(why),
         };
-        stale::tell(reporter, &age);
+        if is_told {
+            stale::tell(reporter, &age);
+        }
         Ok(answer)
     }
 

@@ -7,6 +7,7 @@ mod clock;
 mod cluster_list;
 mod clusters;
 pub(crate) mod conf_server;
+mod history;
 mod host_functions;
 mod moves;
 mod ping;

@@ -5,7 +5,7 @@ use muster_fields::own::{AccountTree, IdleGpus, JobRecords};
 use muster_fields::records::{Job, PackedJobs};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::{
-    JobList, ListHistory, ListIdleGpus, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords,
+    HistoryPage, JobList, ListHistory, ListIdleGpus, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords,
     ListReservations, ListShares, ListSteps, LiveUse, MeasureJobs, NodeList, PartitionInfo, PriorityList, RecordList,
     ReportUsage, ReservationList, ShareInfo, StepList, UsageReport, reply, request,
 };
@@ -30,15 +30,15 @@ impl Client {
         packed(answer, cluster)
     }
 
-    /// As [`Client::history`], for a long listing.
-    pub(crate) async fn packed_history(&self, question: ListHistory, cluster: &str) -> Result<PackedJobs, Refusal> {
-        let is_short = !question.targets.is_empty();
-        let body = request::Body::ListHistory(ListHistory { packed: true, ..question });
+    /// One page of [`Client::read_history`].
+    pub(super) async fn history_page(&self, question: ListHistory, cluster: &str) -> Result<PackedJobs, Refusal> {
+        let is_short = !question.targets.is_empty() && question.page == Some(HistoryPage::default());
+        let body = request::Body::ListHistory(question);
         let answer = if is_short { self.list(body).await } else { self.call(body).await };
         packed(answer, cluster)
     }
 
-    /// Jobs with their steps, also those that ended long ago.
+    /// The runs of a few jobs with their steps, also if they ended long ago.
     pub(crate) async fn history(&self, question: ListHistory) -> Result<JobList, Refusal> {
         match self.call(request::Body::ListHistory(question)).await {
             Ok(reply::Body::Jobs(list)) => Ok(list),

@@ -32,6 +32,11 @@ fn is_listing(body: &request::Body) -> bool {
     )
 }
 
+/// The age of a listing in pages is printed once. No later page is older than the first one.
+pub(super) fn is_told(body: &request::Body) -> bool {
+    !matches!(body, request::Body::ListHistory(it) if it.page.as_ref().is_some_and(|page| page.is_continuation))
+}
+
 /// Prints the age of a listing that may be outdated, on standard error.
 pub(super) fn tell(reporter: Reporter, age: &Age) {
     reporter.info(&text(age, &date::iso((age.as_of_ms / 1000) as i64, &zone())));

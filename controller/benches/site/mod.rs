@@ -41,6 +41,7 @@ pub(crate) async fn start(directory: &Path, lines: &str) -> Result<Controller> {
         timers: Timers::default(),
         raft_runtime: None,
         listing_runtime: None,
+        history_runtime: None,
         random_seed: None,
         snapshot_every: None,
         feature_level_max: None,

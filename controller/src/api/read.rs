@@ -5,14 +5,14 @@ use std::sync::Arc;
 
 use muster_dialect::errno;
 use muster_proto::durable::Series;
-use muster_proto::wire::{Age, JobList, ListPartitions, NodeList, Reply, ShareList, reply, request};
+use muster_proto::wire::{Age, JobList, ListHistory, ListPartitions, NodeList, Reply, ShareList, reply, request};
 use prost::Message;
 use tokio::time::Instant;
 
 use super::call::{ApiReply, ApiResult, Call, read_index, too_many_unread};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::listing::{EncodedListing, ListingKey, ListingSource, encode};
-use crate::request::{Refusal, normalize};
+use crate::request::{Refusal, is_continuation, normalize};
 use crate::services::limits::ReservedMemory;
 use crate::state::AGE_MS_MAX;
 use crate::views;
@@ -111,8 +111,11 @@ impl Call<'_> {
             };
             let (controller, member) = (self.controller.clone(), self.member.clone());
             let listing = Listing { controller, member, body: body.clone(), key: key.clone() };
-            let runtime = self.controller.settings.listing_handle();
-            let answer = self.controller.listings.answer(&runtime, self.caller.holder(), key, listing).await;
+            let (listings, runtime) = match reads_disk(&body) {
+                true => (&self.controller.history_listings, self.controller.settings.history_handle()),
+                false => (&self.controller.listings, self.controller.settings.listing_handle()),
+            };
+            let answer = listings.answer(&runtime, self.caller.holder(), key, listing).await;
             // This replica may have learnt only now that the caller's rights have changed.
             if self.member.visibility(self.caller, subject) != visibility {
                 continue;
@@ -187,10 +190,19 @@ fn subject(body: &request::Body) -> Option<&'static str> {
     }
 }
 
-/// A page of the queue costs less than all of it. Other listings may have read their rows from disk.
+/// Such a listing may be long and may wait for the disk. It has a thread and places of its own, so that it delays no other.
+fn reads_disk(body: &request::Body) -> bool {
+    use request::Body;
+    matches!(body, Body::ListHistory(_) | Body::ReportUsage(_) | Body::ListRecords(_))
+}
+
+/// A page of the queue costs less than all of it. Rows from the disk cost nothing, or they would delay the user's next submit.
 fn charged_rows(body: &request::Body, rows: usize, page_rows: Option<usize>) -> usize {
-    let page_rows = page_rows.filter(|_| matches!(body, request::Body::ListJobs(_)));
-    page_rows.map_or(rows, |sent| sent.clamp(rows / SELECTED_JOBS_A_ROW, rows))
+    match (body, page_rows) {
+        _ if reads_disk(body) => 0,
+        (request::Body::ListJobs(_), Some(sent)) => sent.clamp(rows / SELECTED_JOBS_A_ROW, rows),
+        _ => rows,
+    }
 }
 
 fn jobs_reply(list: JobList, is_packed: bool) -> reply::Body {
@@ -223,9 +235,13 @@ impl Listing {
                 let (rows, list) = views::nodes(controller, member, visibility, request).await?;
                 encode(memory, rows, Reply::Nodes(list)).await
             }
+            Body::ListHistory(request @ ListHistory { page: Some(start), .. }) => {
+                let (rows, list) = views::history_page(member, visibility, request, start).await?;
+                encode(memory, std::iter::once(rows), jobs_reply(list, request.packed)).await
+            }
             Body::ListHistory(request) => {
-                let (rows, list) = views::history(member, visibility, request, &mut memory).await?;
-                encode(memory, rows, jobs_reply(list, request.packed)).await
+                let (rows, list) = views::whole_history(member, visibility, request, &mut memory).await?;
+                encode(memory, rows.into_iter(), jobs_reply(list, request.packed)).await
             }
             Body::ListSteps(request) => {
                 let (rows, list) = views::steps(member, visibility, request).await;
@@ -264,6 +280,10 @@ impl ListingSource for Listing {
         self.member.local.applied()
     }
 
+    fn is_worth_keeping(&self) -> bool {
+        !is_continuation(&self.body)
+    }
+
     async fn build(self) -> Result<Option<EncodedListing>, Refusal> {
         let listing = self.encode(self.controller.limits.answers.begin(self.key.admin)).await;
         // If `PrivateData` changed during the build, these rows may have to be hidden now.
@@ -279,10 +299,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_page_of_the_queue_costs_less_than_its_listing() {
+    fn a_page_of_the_queue_costs_less_than_its_listing_and_the_history_nothing() {
         let pages = [None, Some(0), Some(300), Some(usize::MAX)];
         let costs = |body| pages.map(|page_rows| charged_rows(&body, 1_000, page_rows));
         assert_eq!(costs(request::Body::ListJobs(Default::default())), [1_000, 100, 300, 1_000]);
-        assert_eq!(costs(request::Body::ListHistory(Default::default())), [1_000; 4]);
+        assert_eq!(costs(request::Body::ListSteps(Default::default())), [1_000; 4]);
+        assert_eq!(costs(request::Body::ListHistory(Default::default())), [0; 4]);
     }
 }

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 use super::ApiServer;
 use super::call::ApiReply;
 use super::route::route;
-use crate::request::{Caller, Kind, Refusal};
+use crate::request::{Caller, Kind, Refusal, is_continuation};
 use crate::services::add_one;
 use crate::services::limits::BudgetCheck;
 
@@ -61,7 +61,9 @@ impl ApiServer {
 
     /// Charges the request to its caller. Returns its place among the requests in progress.
     pub(super) async fn enter(&self, caller: &mut Caller, request: &ApiRequest) -> Result<Share, Refusal> {
-        self.charge(caller.uid)?;
+        if !is_continuation(&request.body) {
+            self.charge(caller.uid)?;
+        }
         let place = self.place(self.controller.limits.enter(caller.holder(), request.only_reads, request.bytes))?;
         caller.name = self.name_for_private_data(caller, &request.body).await.unwrap_or_default();
         Ok(place)

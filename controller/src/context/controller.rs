@@ -33,6 +33,8 @@ pub(crate) struct ControllerContext {
     pub(crate) counters: Arc<Counters>,
     pub(crate) limits: Limits,
     pub(crate) listings: Arc<ListingCoalescer>,
+    /// The listings that read the disk.
+    pub(crate) history_listings: Arc<ListingCoalescer>,
     /// The other controllers' names. Credentials name the controller that they are for.
     pub(crate) names: Names,
     /// `host:port` of the client port, as others reach it.
@@ -85,6 +87,7 @@ impl ControllerContext {
             auth: authenticator(&parts, counters.clone(), health.clone()),
             limits: Limits::new(&parts.local_config),
             listings: ListingCoalescer::new(counters.clone()),
+            history_listings: ListingCoalescer::new(counters.clone()),
             settings: parts.settings,
             local_config: parts.local_config,
             platform: parts.platform,
@@ -106,6 +109,10 @@ impl ControllerContext {
             member,
             failure: watch::Sender::new(None),
         })
+    }
+
+    pub(crate) fn listings_in_progress(&self) -> usize {
+        self.listings.in_progress() + self.history_listings.in_progress()
     }
 
     /// The name of the `SlurmctldHost` line.

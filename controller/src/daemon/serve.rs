@@ -33,6 +33,7 @@ pub(super) fn serve(
 ) -> Result<()> {
     let (raft, stop_raft) = own_thread("raft", || {}, priority::reset)?;
     let (listings, stop_listings) = own_thread("listings", lower_priority, || {})?;
+    let (history, stop_history) = own_thread("history", lower_priority, || {})?;
     let workers = std::thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, WORKERS_MAX));
     let mut builder = Builder::new_multi_thread();
     builder.thread_stack_size(STACK_BYTES);
@@ -52,7 +53,7 @@ pub(super) fn serve(
             muster_channel::spawn(tls.watch());
         }
         let controller = Controller::start(
-            Settings { home, fallback, ..settings(&plan, raft, listings) },
+            Settings { home, fallback, ..settings(&plan, raft, listings, history) },
             platform,
             credentials,
             Arc::new(NameService::default()),
@@ -63,12 +64,12 @@ pub(super) fn serve(
         controller.try_regularly(own_files);
         follow_signals(controller, record, &plan, early, ready).await
     });
-    drop((stop_raft, stop_listings));
+    drop((stop_raft, stop_listings, stop_history));
     runtime.block_on(pid_file.remove());
     served
 }
 
-fn settings(plan: &Plan, raft: Handle, listings: Handle) -> Settings {
+fn settings(plan: &Plan, raft: Handle, listings: Handle, history: Handle) -> Settings {
     let path = plan.conf_path.clone();
     Settings {
         name: plan.name.clone(),
@@ -92,6 +93,7 @@ fn settings(plan: &Plan, raft: Handle, listings: Handle) -> Settings {
         timers: plan.timers.clone(),
         raft_runtime: Some(raft),
         listing_runtime: Some(listings),
+        history_runtime: Some(history),
         random_seed: None,
         snapshot_every: None,
         feature_level_max: None,
@@ -117,7 +119,7 @@ fn own_thread(name: &str, begin: fn(), helper: fn()) -> Result<(Handle, oneshot:
     Ok((handle, stop))
 }
 
-/// The thread of listings uses idle processor time, and about a tenth of it if there is none.
+/// A thread of listings uses idle processor time, and about a tenth of it if there is none.
 const LISTINGS_NICE: i32 = 10;
 
 fn lower_priority() {

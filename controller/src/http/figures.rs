@@ -133,7 +133,7 @@ impl Figures {
             calls_in_progress: controller.limits.calls_in_progress(),
             listings_built: now(&counters.listings_built),
             listings_shared: now(&counters.listings_shared),
-            listings_in_progress: controller.listings.in_progress(),
+            listings_in_progress: controller.listings_in_progress(),
             watches: controller.limits.watches(),
             answer_bytes: controller.limits.answers.bytes(),
             certificates_end_s: controller.platform.net.certificates_end_s(),

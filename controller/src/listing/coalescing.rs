@@ -81,8 +81,14 @@ impl Finished {
     }
 }
 
-/// A build that requests can wait for.
-type Build = watch::Sender<Stage>;
+/// A build that others can wait for.
+#[derive(Debug)]
+struct Build {
+    /// For the requests. When they have all gone, the build ends.
+    stages: watch::Sender<Stage>,
+    /// For the next build of the same query, which needs only its end.
+    end: watch::Sender<Stage>,
+}
 
 /// See the module.
 #[derive(Debug)]
@@ -108,15 +114,16 @@ impl ListingCoalescer {
         let mut stages = {
             let mut builds = self.builds();
             let last = builds.get(&key);
-            match last.filter(|build| matches!(*build.borrow(), Stage::Open)) {
+            match last.filter(|build| matches!(*build.stages.borrow(), Stage::Open)) {
                 Some(build) => {
                     add_one(&self.counters.listings_shared);
-                    build.subscribe()
+                    build.stages.subscribe()
                 }
                 None => {
-                    let before = last.map(|build| build.subscribe());
-                    let build = Arc::new(Build::new(Stage::Open));
-                    let stages = build.subscribe();
+                    let before = last.map(|build| build.end.subscribe());
+                    let (stages, end) = (watch::Sender::new(Stage::Open), watch::Sender::new(Stage::Open));
+                    let build = Arc::new(Build { stages, end });
+                    let stages = build.stages.subscribe();
                     builds.insert(key.clone(), build.clone());
                     let running = RunningBuild { listings: self.clone(), holder, key, build };
                     runtime.spawn(running.run(before, source));
@@ -159,6 +166,8 @@ pub(crate) trait ListingSource: Send + 'static {
     fn commit_index(&self) -> impl Future<Output = Result<u64, Refusal>> + Send;
     /// The index that this replica has applied.
     fn applied_index(&self) -> u64;
+    /// Whether the same query may come again in a moment.
+    fn is_worth_keeping(&self) -> bool;
     fn build(self) -> impl Future<Output = Answer> + Send;
 }
 
@@ -179,20 +188,24 @@ impl RunningBuild {
         if let Some(before) = &before {
             sleep_until(before.next_after).await;
         }
+        let is_kept = source.is_worth_keeping();
         let finished = match self.close() {
             true => self.answer(before, source).await,
             false => Finished::refused(Refusal::any_controller()),
         };
         let reused_until = finished.at + KEPT;
-        self.build.send_replace(Stage::Done(finished));
-        sleep_until(reused_until).await;
+        self.build.end.send_replace(Stage::Done(finished.clone()));
+        self.build.stages.send_replace(Stage::Done(finished));
+        if is_kept {
+            sleep_until(reused_until).await;
+        }
     }
 
     /// No request can join from now on. Returns whether any request still waits.
     fn close(&self) -> bool {
         let _builds = self.listings.builds();
-        self.build.send_replace(Stage::Closed);
-        self.build.receiver_count() > 0
+        self.build.stages.send_replace(Stage::Closed);
+        self.build.stages.receiver_count() > 0
     }
 
     async fn answer(&self, before: Option<Finished>, source: impl ListingSource) -> Finished {
@@ -208,7 +221,7 @@ impl RunningBuild {
             biased;
             place = self.listings.place(self.holder) => place,
             // All clients have disconnected: their place in the queue is free for others.
-            () = self.build.closed() => Err(Refusal::any_controller()),
+            () = self.build.stages.closed() => Err(Refusal::any_controller()),
         };
         let _place = match place {
             Ok(place) => place,
@@ -216,9 +229,13 @@ impl RunningBuild {
         };
         add_one(&self.listings.counters.listings_built);
         let (index, at) = (source.applied_index(), Instant::now());
-        let answer = source.build().await;
-        // The next build, if it has begun to wait, is a receiver too.
-        let times = if self.build.receiver_count() > 1 { PAUSE_TIMES } else { 0 };
+        let answer = tokio::select! {
+            biased;
+            () = self.build.stages.closed() => return Finished::refused(Refusal::any_controller()),
+            answer = source.build() => answer,
+        };
+        let waiting = self.build.stages.receiver_count() + self.build.end.receiver_count();
+        let times = if waiting > 1 { PAUSE_TIMES } else { 0 };
         let next_after = Instant::now() + (at.elapsed() * times).min(PAUSE_MAX);
         Finished { answer, index, at, next_after }
     }
@@ -266,6 +283,10 @@ mod tests {
 
         fn applied_index(&self) -> u64 {
             self.committed.load(Ordering::SeqCst)
+        }
+
+        fn is_worth_keeping(&self) -> bool {
+            true
         }
 
         /// As many rows as entries were committed when the build started.
@@ -376,6 +397,15 @@ mod tests {
         tokio::time::sleep(KEPT * 3).await;
         assert_eq!(site.built(), 1);
         assert!(site.listings.builds().is_empty());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_build_ends_when_its_clients_have_gone_although_the_next_one_waits() {
+        let site = Site::new(State::default());
+        let gone = tokio::time::timeout(ms(10), site.ask(0));
+        let (gone, (rows, took)) = futures::join!(gone, site.ask(5));
+        assert!(gone.is_err() && rows.is_some());
+        assert_eq!(took, ms(10) + ROUND + BUILD);
     }
 
     #[tokio::test(start_paused = true)]

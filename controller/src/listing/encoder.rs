@@ -44,6 +44,11 @@ impl<M: Message> ListedRow for M {
     }
 }
 
+/// Appends a row that is encoded already.
+pub(crate) fn add_encoded_row(row: &Bytes, bytes: &mut Vec<u8>) {
+    prost::encoding::bytes::encode(ROW_FIELD, row, bytes);
+}
+
 /// The reply `list`, which has no rows yet, with `rows` in it.
 pub(crate) async fn encode<R: ListedRow>(
     memory: ReservedMemory,

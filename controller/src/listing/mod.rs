@@ -12,4 +12,4 @@ mod encoder;
 
 pub(crate) use body::ListingService;
 pub(crate) use coalescing::{ListingCoalescer, ListingKey, ListingSource};
-pub(crate) use encoder::{EncodedListing, ListedRow, encode};
+pub(crate) use encoder::{EncodedListing, ListedRow, add_encoded_row, encode};

@@ -1,12 +1,12 @@
-//! The rows on the leader's disk, for commands that depend on what apply cannot read.
+//! The rows on this controller's disk, for listings, and for commands that depend on what apply cannot read.
 
 use std::ops::Range;
 use std::time::Duration;
 
 use muster_dialect::errno;
-use muster_model::cluster::{Outcome, Table, history_version};
+use muster_model::cluster::{KeyRange, Outcome, Table, history_version};
 use muster_proto::durable::{MetaRow, command::Body};
-use muster_raft_store::{KeyAndValue, ReadError};
+use muster_raft_store::{FoundRows, KeyAndValue, ReadError};
 
 use crate::context::ReplicaContext;
 use crate::request::{Refusal, damaged_row, decode_row};
@@ -48,7 +48,17 @@ impl Disk<'_> {
         self.0.local.replica.rows(table, from, Some(to), limit).map_err(failed)
     }
 
-    /// The same for the keys that begin with `prefix`.
+    /// See [`muster_raft_store::Replica::find_rows`].
+    pub(crate) fn find_rows(
+        self,
+        range: &KeyRange,
+        limit: usize,
+        is_wanted: &dyn Fn(&[u8]) -> bool,
+    ) -> Result<FoundRows, Refusal> {
+        self.0.local.replica.find_rows(range.table, (&range.from, &range.to), limit, is_wanted).map_err(failed)
+    }
+
+    /// At most `limit` rows whose keys begin with `prefix`.
     pub(crate) fn rows_of(self, table: Table, prefix: &[u8], limit: usize) -> Result<Vec<KeyAndValue>, Refusal> {
         self.rows(table, prefix, &[prefix, &[u8::MAX; 32]].concat(), limit)
     }

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::errno;
 use muster_proto::durable::{JobTarget, TaskRange};
+use muster_proto::wire::RunConditions;
 use muster_proto::wire::request::Body;
 
 use super::refusal::Refusal;
@@ -42,6 +43,7 @@ pub(crate) fn normalize(body: &mut Body) -> Result<(), Refusal> {
             normalize_list(&mut request.states)?;
             normalize_list(&mut request.accounts)?;
             normalize_list(&mut request.partitions)?;
+            request.conditions.as_deref().map_or(Ok(()), check_conditions)?;
             normalize_list(&mut request.names)
         }
         Body::ListPriorities(request) => {
@@ -63,6 +65,18 @@ pub(crate) fn normalize(body: &mut Body) -> Result<(), Refusal> {
         }
         _ => Ok(()),
     }
+}
+
+/// Whether the request goes on with a listing. Its first page has paid for all: the others are limited by their places.
+pub(crate) fn is_continuation(body: &Body) -> bool {
+    matches!(body, Body::ListHistory(request) if request.page.as_ref().is_some_and(|page| page.is_continuation))
+}
+
+fn check_conditions(it: &RunConditions) -> Result<(), Refusal> {
+    let texts = [&it.states, &it.qos, &it.reservations, &it.wckeys, &it.constraints, &it.reasons, &it.flags];
+    let numbers = [&it.reservation_ids, &it.groups, &it.associations, &it.exit_statuses];
+    let longest = texts.map(Vec::len).into_iter().chain(numbers.map(Vec::len)).max();
+    check_count("jobs, users or names", longest.unwrap_or(0), NAMED_MAX)
 }
 
 fn normalize_list<T: Ord>(list: &mut Vec<T>) -> Result<(), Refusal> {

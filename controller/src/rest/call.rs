@@ -1,6 +1,6 @@
 //! An authenticated HTTP request, and its way to the cluster.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use axum::http::HeaderMap;
@@ -57,6 +57,8 @@ pub(super) struct RestCall {
     /// What the answer will say about itself.
     pub(super) document: Document,
     pub(super) warnings: Warnings,
+    /// It is dropped when the client has gone, or has the whole answer.
+    pub(super) client_waits: Weak<()>,
 }
 
 impl RestCall {
@@ -106,6 +108,28 @@ impl RestCall {
             _ => return Err(unexpected()),
         };
         PackedJobs::read(list, self.controller.cluster()).map_err(|_| unexpected())
+    }
+
+    /// The same caller, for the requests that are made while the answer is written.
+    pub(super) fn for_later(&self) -> Self {
+        Self {
+            connections: self.connections.clone(),
+            controller: self.controller.clone(),
+            peer: self.peer.clone(),
+            host: self.host.clone(),
+            token: self.token.clone(),
+            user: self.user.clone(),
+            name: self.name.clone(),
+            query: Vec::new(),
+            selection: None,
+            headers: HeaderMap::new(),
+            key: None,
+            body: Json::Null,
+            document: self.document.clone(),
+            warnings: Warnings::default(),
+            client_waits: self.client_waits.clone(),
+            ..*self
+        }
     }
 
     /// Runs long work on a thread with the low priority of listings.

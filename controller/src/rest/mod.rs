@@ -16,6 +16,7 @@ mod call;
 mod credential;
 mod events;
 mod forwarding;
+mod history_pages;
 mod idempotency;
 mod identities;
 mod listen;

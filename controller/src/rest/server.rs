@@ -1,6 +1,6 @@
 //! One HTTP request from its headers to its answer.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use axum::Router;
@@ -9,6 +9,7 @@ use axum::extract::{Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderValue, Method, StatusCode, header};
 use axum::response::{IntoResponse, Response};
+use http_body_util::BodyExt;
 use muster_channel::{Holder, Peer, Share, Shares};
 use muster_fields::Problem;
 use muster_fields::json::{Document, Origin, Selection};
@@ -81,9 +82,10 @@ pub(crate) fn routes(controller: Arc<ControllerContext>) -> Routes {
 async fn handle(State(server): State<Arc<RestServer>>, request: Request) -> Response {
     let (head, body) = request.into_parts();
     let permission = origins::permission(&server.controller, &head.headers);
+    let client_waits = Arc::new(());
     let mut response = match operations::find(&head.method, head.uri.path()) {
-        // The work goes on if the client leaves, and keeps its places until it is done.
-        Some(found) => muster_channel::spawn(server.respond(found, head, body))
+        // The work keeps its places until it is done. If the client leaves, only a listing of the history ends early.
+        Some(found) => muster_channel::spawn(server.respond(found, head, body, Arc::downgrade(&client_waits)))
             .await
             .unwrap_or_else(|_| plain(StatusCode::SERVICE_UNAVAILABLE, "This controller is stopping.")),
         None if head.method == Method::OPTIONS && !permission.is_empty() => StatusCode::NO_CONTENT.into_response(),
@@ -97,7 +99,15 @@ async fn handle(State(server): State<Arc<RestServer>>, request: Request) -> Resp
     headers.extend(is_busy.then_some((header::RETRY_AFTER, HeaderValue::from_static("1"))));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     headers.entry(header::CACHE_CONTROL).or_insert(HeaderValue::from_static("no-store"));
-    response
+    response.map(|body| with_guard(body, client_waits))
+}
+
+/// The same body, which keeps `guard` until it is dropped.
+fn with_guard(body: Body, guard: Arc<()>) -> Body {
+    Body::new(body.map_err(move |error| {
+        let _kept = &guard;
+        error
+    }))
 }
 
 /// Reads what all operations have in common, and runs this one.
@@ -115,7 +125,7 @@ async fn run(operation: &Operation, head: Parts, call: &mut RestCall) -> Result<
 }
 
 impl RestServer {
-    async fn respond(self: Arc<Self>, found: Found, head: Parts, body: Body) -> Response {
+    async fn respond(self: Arc<Self>, found: Found, head: Parts, body: Body, client_waits: Weak<()>) -> Response {
         let (operation, token) = (found.operation, token_of(&head.headers, self.controller.cluster()));
         let Some((token, peer)) = token.zip(head.extensions.get::<Peer>().cloned()) else {
             return plain(StatusCode::UNAUTHORIZED, "Authentication failure");
@@ -164,6 +174,7 @@ impl RestServer {
             body,
             document: output.document,
             warnings,
+            client_waits,
         };
         let answer = run(operation, head, &mut call).await;
         (call.document.origin.user, call.document.warnings) = (call.user, call.warnings.0);

@@ -12,18 +12,18 @@ pub(super) fn with_imported(mut info: JobInfo) -> JobInfo {
     let ImportedResources { nodes, allocated, requested } = *resources;
     let requested = amounts(requested);
     let shown = if allocated.is_empty() { requested.clone() } else { amounts(allocated) };
-    info.steps.iter_mut().for_each(show_step);
     let RequestedTres { nodes: num_nodes, cpus: num_cpus, mem_mib, tres } = shown;
     JobInfo { nodes, num_nodes, num_cpus, mem_mib, tres, requested: Some(requested), ..info }
 }
 
-fn show_step(info: &mut StepInfo) {
-    let Some(step) = &mut info.step else { return };
-    let Some(resources) = step.progress.as_mut().and_then(|progress| progress.imported.take()) else { return };
+/// The same for a step.
+pub(super) fn with_imported_step(mut info: StepInfo) -> StepInfo {
+    let Some(step) = &mut info.step else { return info };
+    let Some(resources) = step.progress.as_mut().and_then(|progress| progress.imported.take()) else { return info };
     let RequestedTres { cpus, mem_mib, tres, .. } = amounts(resources.allocated);
     // Commands add up the memory of these parts.
     step.nodes = vec![StepNode { mem_mib, ..StepNode::default() }];
-    (info.nodes, info.cpus, info.tres) = (resources.nodes, cpus, tres);
+    StepInfo { nodes: resources.nodes, cpus, tres, ..info }
 }
 
 fn amounts(tres: String) -> RequestedTres {

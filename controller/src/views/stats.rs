@@ -65,7 +65,7 @@ fn with_requests(text: StatsText, controller: &ControllerContext, member: &Repli
         proposals_waiting: count(member.proposer.waiting()),
         orders_waiting: count(member.sessions.frames_waiting()),
         calls_under_way: count(controller.limits.calls_in_progress()),
-        listings_under_way: count(controller.listings.in_progress()),
+        listings_under_way: count(controller.listings_in_progress()),
         waits: count(member.waiters.count()),
         watches: count(controller.limits.watches()),
         refused_credentials: now(&counters.refused_credentials),

@@ -27,11 +27,7 @@ pub(super) async fn records(
     targets: &[JobTarget],
     users: &[u32],
 ) -> Vec<Arc<Job>> {
-    let users = match visibility.viewer().filter(|viewer| viewer.accounts.is_empty()) {
-        Some(Viewer { uid, .. }) if users.is_empty() || users.contains(uid) => std::slice::from_ref(uid),
-        Some(_) => return Vec::new(),
-        None => users,
-    };
+    let Some(users) = visible_users(visibility, users) else { return Vec::new() };
     let mut found = match (targets, users) {
         ([], []) => walk(member, |cluster, after| part(cluster.jobs.after(after))).await,
         ([], [user]) => of_user(member, *user).await,
@@ -50,6 +46,45 @@ pub(super) async fn records(
     };
     found.retain(|job| visibility.shows(job));
     found.into_iter().map(Job::into_listed).collect()
+}
+
+/// Some records of a walk that its caller continues.
+pub(super) struct Part {
+    pub(super) jobs: Vec<Arc<Job>>,
+    /// The SLUID after which the next part begins. `None`: this is the last one.
+    pub(super) next_after: Option<u64>,
+}
+
+/// The next records after the SLUID `after`. They include those of [`records`], and the caller leaves out the others. A task may
+/// come in one part as waiting in its array, and in a later one by itself.
+pub(super) async fn part_after(
+    member: &ReplicaContext,
+    visibility: &Visibility,
+    targets: &[JobTarget],
+    users: &[u32],
+    after: u64,
+) -> Part {
+    if !targets.is_empty() {
+        let mut jobs = records(member, visibility, targets, users).await;
+        jobs.retain(|job| job.sluid() > after);
+        return Part { jobs, next_after: None };
+    }
+    let jobs = match visible_users(visibility, users) {
+        None => Vec::new(),
+        Some([user]) => member.local.take(|cluster| part(cluster.jobs.of_user_after(*user, after))),
+        Some(_) => member.local.take(|cluster| part(cluster.jobs.after(after))),
+    };
+    let next_after = jobs.get(PART_RECORDS - 1).map(|job| job.sluid());
+    Part { jobs: jobs.into_iter().map(Job::into_listed).collect(), next_after }
+}
+
+/// `users`, or only the caller if the jobs of all others are hidden. `None`: all of `users` are hidden.
+fn visible_users<'a>(visibility: &'a Visibility, users: &'a [u32]) -> Option<&'a [u32]> {
+    match visibility.viewer().filter(|viewer| viewer.accounts.is_empty()) {
+        Some(Viewer { uid, .. }) if users.is_empty() || users.contains(uid) => Some(std::slice::from_ref(uid)),
+        Some(_) => None,
+        None => Some(users),
+    }
 }
 
 /// The records that have resources on any node.

@@ -13,6 +13,7 @@ mod fence_callers;
 mod full_disk;
 mod health;
 mod history;
+mod history_pages;
 mod http;
 mod known_attacks;
 mod leases;

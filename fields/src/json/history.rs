@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::object::Object;
 use super::selection::{Cell, Fields};
 use super::writer::Writer;
-use crate::records::{HISTORY, PackedRuns, Run, history_json};
+use crate::records::{HISTORY, Run, history_json};
 
 /// The objects of a job and of its steps. `None`: the steps are left out.
 struct Objects(Object<Run>, Option<Object<Run>>);
@@ -22,15 +22,30 @@ pub fn streamed_runs(out: &mut Writer<'_>, jobs: impl Iterator<Item = Vec<Run>>)
     out.key("jobs").list(jobs.filter(|lines| !lines.is_empty()), |out, lines| objects.write(out, &lines));
 }
 
-/// The same with one decoded job at a time.
-pub fn packed_runs(out: &mut Writer<'_>, all: &PackedRuns) {
+/// The same for `count` jobs that are read when they are needed. `read` gets the positions that will be needed next, and
+/// returns the lines of the first one: none, if that job was purged meanwhile. Its error ends the document.
+pub fn fetched_runs(out: &mut Writer<'_>, count: usize, read: &mut dyn FnMut(&[usize]) -> Result<Vec<Run>, String>) {
+    let mut failure = None;
+    let mut lines_of_first = |positions: &[usize]| {
+        if failure.is_some() {
+            return None;
+        }
+        read(positions).map_err(|why| failure = Some(why)).ok()
+    };
     let objects = Objects::of(out, &Fields::default());
-    let (positions, fields) = out.pick(all.jobs().len(), |out, picker, at| {
-        let lines = all.lines(at);
-        picker.offer(|path| objects.cell(out, &lines, path), || at);
+    let mut all = None;
+    let (positions, fields) = out.pick(count, |out, picker, at| {
+        let all: &Vec<usize> = all.get_or_insert_with(|| (0..count).collect());
+        if let Some(lines) = lines_of_first(&all[at..]).filter(|lines| !lines.is_empty()) {
+            picker.offer(|path| objects.cell(out, &lines, path), || at);
+        }
     });
     let objects = Objects::of(out, &fields);
-    out.key("jobs").list(positions, |out, at| objects.write(out, &all.lines(at)));
+    let jobs = (0..positions.len()).map_while(|at| lines_of_first(&positions[at..]));
+    out.key("jobs").list(jobs.filter(|lines| !lines.is_empty()), |out, lines| objects.write(out, &lines));
+    if let Some(why) = failure {
+        out.fail(why);
+    }
 }
 
 impl Objects {

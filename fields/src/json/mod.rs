@@ -29,7 +29,7 @@ pub use database::{
     clusters, database_configuration, database_pings, database_statistics, several_clusters, tracked_tres, wckeys,
 };
 pub use document::{Document, Origin, VERSIONS, Version};
-pub use history::{packed_runs, runs, streamed_runs};
+pub use history::{fetched_runs, runs, streamed_runs};
 pub use layout::resource_layout;
 pub use lists::{
     ControllerPing, SINFO_FORMAT, changes, job_states, jobs, licenses, lines, nodes, packed_jobs, partitions, pings,

@@ -59,5 +59,5 @@ pub use output_file::OutputFile;
 pub use remarks::{NO_LEADER, Remark};
 pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, tell_problems};
 pub use topology::{Topology, nodes_below, topologies_in_force};
-pub use waste::{Waste, WasteRow};
+pub use waste::{Waste, WasteRow, WasteSums};
 pub use why::{Why, explain, with_local_times};

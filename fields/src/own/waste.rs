@@ -1,7 +1,9 @@
 //! What users and accounts were given, against what they used.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
+use bytes::Bytes;
 use muster_proto::wire::ListHistory;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -9,7 +11,7 @@ use serde::Serialize;
 use super::account_tree::AccountTree;
 use super::efficiency::{gpus, profile, used_cpu_ms};
 use super::measured::{is_cpu_time_complete, used_mem_bytes};
-use crate::records::Job;
+use crate::records::{Job, RunSink};
 
 const ROOT: &str = "root";
 const MS_IN_HOUR: f64 = 3_600_000.0;
@@ -52,46 +54,60 @@ pub struct WasteRow {
     pub worst_job: String,
     #[serde(skip)]
     worst_hours: (f64, f64),
+    /// Of equally bad jobs, the one that was submitted first counts.
+    #[serde(skip)]
+    worst_place: (u64, u32, Option<u32>),
 }
 
-impl Waste {
-    /// The question whose answer [`Self::of`] takes.
-    pub fn question(since_ms: u64, until_ms: u64) -> ListHistory {
+/// Adds up the runs of a [`Waste`]. A run counts with its whole length, in the period in which it has ended.
+pub struct WasteSums {
+    tree: AccountTree,
+    named: Vec<String>,
+    period_ms: Range<u64>,
+    users: BTreeMap<String, WasteRow>,
+    accounts: BTreeMap<String, WasteRow>,
+    has_root_run: bool,
+}
+
+impl WasteSums {
+    /// `named` are the accounts whose jobs count. The accounts above them get no row, because it would lack their other jobs.
+    pub fn new(tree: AccountTree, named: Vec<String>, period_ms: Range<u64>) -> Self {
+        Self { tree, named, period_ms, users: BTreeMap::new(), accounts: BTreeMap::new(), has_root_run: false }
+    }
+
+    /// The question whose answer it takes.
+    pub fn question(&self) -> ListHistory {
         ListHistory {
-            start_ms: since_ms,
-            end_ms: until_ms,
+            accounts: self.tree.with_sub_accounts(&self.named),
+            start_ms: self.period_ms.start,
+            end_ms: self.period_ms.end,
             duplicates: true,
             in_detail: true,
             ..ListHistory::default()
         }
     }
 
-    /// A run counts with its whole length, in the period in which it has ended. `named` are the accounts that the jobs
-    /// were selected by. The accounts above them get no row, because it would lack their other jobs.
-    pub fn of(
-        jobs: impl Iterator<Item = Job>,
-        tree: &AccountTree,
-        named: &[String],
-        since_ms: u64,
-        until_ms: u64,
-    ) -> Self {
-        let mut users: BTreeMap<String, WasteRow> = BTreeMap::new();
-        let mut accounts: BTreeMap<String, WasteRow> = BTreeMap::new();
-        let is_counted = |job: &Job| job.is_placed() && (since_ms.max(1)..until_ms).contains(&job.row.end_ms);
-        let mut has_root_run = false;
-        for job in jobs.filter(is_counted) {
-            users.entry(job.spec.identity.user_name.clone()).or_default().add(&job);
-            for account in tree.lineage(&job.spec.policy.account) {
-                accounts.entry(account.to_owned()).or_default().add(&job);
-            }
-            has_root_run |= job.spec.policy.account == ROOT;
+    pub fn finish(mut self) -> Waste {
+        if !self.named.is_empty() {
+            self.accounts.retain(|account, _| self.tree.is_within(account, &self.named));
+        } else if !self.has_root_run {
+            self.accounts.remove(ROOT);
         }
-        if !named.is_empty() {
-            accounts.retain(|account, _| tree.is_within(account, named));
-        } else if !has_root_run {
-            accounts.remove(ROOT);
+        let Range { start: since_ms, end: until_ms } = self.period_ms;
+        Waste { since_ms, until_ms, users: worst_first(self.users), accounts: worst_first(self.accounts) }
+    }
+}
+
+impl RunSink for WasteSums {
+    fn add(&mut self, job: Job, _: Bytes) {
+        if !job.is_placed() || job.row.end_ms == 0 || !self.period_ms.contains(&job.row.end_ms) {
+            return;
         }
-        Self { since_ms, until_ms, users: worst_first(users), accounts: worst_first(accounts) }
+        self.users.entry(job.spec.identity.user_name.clone()).or_default().add(&job);
+        for account in self.tree.lineage(&job.spec.policy.account) {
+            self.accounts.entry(account.to_owned()).or_default().add(&job);
+        }
+        self.has_root_run |= job.spec.policy.account == ROOT;
     }
 }
 
@@ -116,8 +132,10 @@ impl WasteRow {
         add_known(&mut self.idle_cpu_hours, idle_cpu_hours);
         add_known(&mut self.unused_mem_gib_hours, unused_gib.map(|gib| gib * hours));
         let idle_hours = (idle_gpu_hours.unwrap_or(0.0), idle_cpu_hours.unwrap_or(0.0));
-        if idle_hours > self.worst_hours {
+        let place = (job.row.submit_ms, job.row.job_id, job.row.array_task);
+        if idle_hours > self.worst_hours || (idle_hours == self.worst_hours && place < self.worst_place) {
             self.worst_hours = idle_hours;
+            self.worst_place = place;
             self.worst_job = job.id();
         }
     }
@@ -145,17 +163,37 @@ mod tests {
     use super::super::testing::{add_step, ended};
     use super::*;
 
+    fn waste(jobs: impl IntoIterator<Item = Job>, tree: AccountTree, named: &[String]) -> Waste {
+        let mut sums = WasteSums::new(tree, named.to_vec(), 0..u64::MAX);
+        jobs.into_iter().for_each(|job| sums.add(job, Bytes::new()));
+        sums.finish()
+    }
+
+    #[test]
+    fn the_first_of_equally_bad_jobs_is_the_worst_in_any_order() {
+        for ids in [[1, 2], [2, 1]] {
+            let job = |id| {
+                ended(JobState::Completed, |job| {
+                    job.row.job_id = id;
+                    job.info.run_ms = 3_600_000;
+                    add_step(job, 3_600, 1);
+                })
+            };
+            assert_eq!(waste(ids.map(job), AccountTree::default(), &[]).users[0].worst_job, "1");
+        }
+    }
+
     #[test]
     fn an_account_includes_its_sub_accounts() {
         let place = |(name, parent): (&str, &str)| AccountPlace { name: name.to_owned(), parent: parent.to_owned() };
         let places = [("root", ""), ("bio", "root"), ("physics", "root"), ("lattice", "physics"), ("qcd", "lattice")];
-        let tree = AccountTree::of(&places.map(place));
         let runs = |named: &[String]| {
+            let tree = AccountTree::of(&places.map(place));
             let selected = tree.with_sub_accounts(named);
             let accounts = ["bio", "deleted", "physics", "qcd"].map(String::from).into_iter();
             let accounts = accounts.filter(|it| selected.is_empty() || selected.contains(it));
             let jobs = accounts.map(|it| ended(JobState::Completed, |job| job.spec.policy.account.clone_from(&it)));
-            let rows = Waste::of(jobs, &tree, named, 0, u64::MAX).accounts;
+            let rows = waste(jobs, tree, named).accounts;
             rows.iter().map(|it| format!("{} {}", it.name, it.runs)).collect::<Vec<_>>()
         };
         assert_eq!(runs(&[]), ["bio 1", "deleted 1", "lattice 1", "physics 2", "qcd 1"]);
@@ -182,7 +220,7 @@ mod tests {
             }),
             of("dave", |job| job.row.end_ms = 0),
         ];
-        let waste = Waste::of(jobs.into_iter(), &AccountTree::default(), &[], 0, u64::MAX);
+        let waste = waste(jobs, AccountTree::default(), &[]);
         let rows: Vec<_> = waste.users.iter().map(|it| (&it.name[..], it.idle_gpu_hours, it.idle_cpu_hours)).collect();
         assert_eq!(rows, [("carol", Some(0.75), None), ("bob", None, Some(3.0)), ("alice", None, None)]);
     }

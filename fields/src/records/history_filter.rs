@@ -1,4 +1,4 @@
-//! Filters for past jobs that the request to the cluster does not have.
+//! Filters for past jobs that need a job as it is listed. Both the controller and the command apply them.
 
 use std::ops::RangeInclusive;
 
@@ -41,9 +41,13 @@ impl RunState {
     }
 }
 
+/// From `--starttime` to `--endtime`. An end of 0 is open.
+pub fn period_ms(start_ms: u64, end_ms: u64) -> RangeInclusive<u64> {
+    start_ms..=if end_ms == 0 { u64::MAX } else { end_ms }
+}
+
 impl RunFilter {
-    /// `period_ms`: from `--starttime` to `--endtime`.
-    pub(super) fn takes(&self, job: &Job, period_ms: &RangeInclusive<u64>) -> bool {
+    pub fn takes(&self, job: &Job, period_ms: &RangeInclusive<u64>) -> bool {
         self.of_job.takes(job)
             && (self.states.is_empty() || self.states.iter().any(|state| was_in(job, *state, period_ms)))
             && is_named(&self.groups, &job.spec.identity.gid)

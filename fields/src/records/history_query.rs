@@ -1,17 +1,18 @@
-//! Which past jobs `sacct` and the REST API list, and in which order.
+//! Which past jobs `sacct` and the REST API list.
 
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
 use jiff::tz::TimeZone;
 use muster_dialect::date;
 use muster_dialect::jobid::JobSpec;
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::ListHistory;
-use prost::DecodeError;
 
 use super::history::Run;
-use super::history_filter::{RunFilter, was_eligible};
+use super::history_filter::{RunFilter, period_ms, was_eligible};
+use super::history_pages::RunSink;
 use super::job::Job;
-use super::packed::PackedJobs;
-use super::reused_ids::{Submission, keep_newest_of_each_id};
 use crate::request::target;
 
 /// The runs that are wanted. Options are those of sacct.
@@ -23,7 +24,6 @@ pub struct RunQuery {
     pub accounts: Vec<String>,
     pub partitions: Vec<String>,
     pub names: Vec<String>,
-    /// Filters that the request does not have.
     pub filter: RunFilter,
     /// ms; 0: open.
     pub start_ms: u64,
@@ -40,6 +40,18 @@ pub struct RunQuery {
     pub duplicates: bool,
     /// `--whole-hetjob`. With `false` an id means only one component; with `true` any component means all.
     pub whole_het_jobs: Option<bool>,
+}
+
+/// The ids of the heterogeneous jobs in an answer.
+#[derive(Default)]
+pub struct HetJobIds(BTreeSet<u32>);
+
+impl RunSink for HetJobIds {
+    fn add(&mut self, job: Job, _: Bytes) {
+        if job.row.het_job_id != 0 {
+            self.0.insert(job.row.het_job_id);
+        }
+    }
 }
 
 impl RunQuery {
@@ -78,20 +90,29 @@ impl RunQuery {
             duplicates: self.duplicates,
             only_eligible: self.jobs.is_empty() && self.filter.states.is_empty(),
             packed: false,
+            page: None,
+            conditions: self.filter.conditions(),
         }
     }
 
-    /// The question for all components of the heterogeneous jobs in the first answer, if they are wanted.
-    pub fn wider_question(&self, het_job_ids: impl Iterator<Item = u32>) -> Option<ListHistory> {
-        let mut question = (self.whole_het_jobs == Some(true) && !self.jobs.is_empty()).then(|| self.question())?;
-        let firsts = het_job_ids.filter(|id| *id != 0);
-        question.targets.extend(firsts.map(|job_id| JobTarget { job_id, ..JobTarget::default() }));
-        Some(question)
+    /// The question that finds the heterogeneous jobs whose other components are wanted too. `None`: none are.
+    pub fn het_question(&self) -> Option<ListHistory> {
+        if self.whole_het_jobs != Some(true) || self.jobs.is_empty() {
+            return None;
+        }
+        Some(ListHistory { without_steps: true, conditions: None, ..self.question() })
+    }
+
+    /// [`Self::question`] with all components of these jobs.
+    pub fn question_with(&self, het_jobs: HetJobIds) -> ListHistory {
+        let mut question = self.question();
+        question.targets.extend(het_jobs.0.into_iter().map(|job_id| JobTarget { job_id, ..JobTarget::default() }));
+        question
     }
 
     /// Whether a job of the answer is listed.
     pub fn takes(&self, job: &Job) -> bool {
-        let period_ms = self.start_ms..=if self.end_ms == 0 { u64::MAX } else { self.end_ms };
+        let period_ms = period_ms(self.start_ms, self.end_ms);
         let names_it = |id: &JobSpec| id.job.saturating_add(id.het.unwrap_or(0)) == job.row.job_id;
         let is_wanted = match self.jobs.is_empty() {
             // A question by state also finds a job that was cancelled before it became eligible.
@@ -103,31 +124,8 @@ impl RunQuery {
         is_wanted && self.filter.takes(job, &period_ms)
     }
 
-    /// Without `-D`, leaves only the newest job with each id among those that [`Self::takes`].
-    pub fn drop_duplicates<T>(&self, jobs: &mut Vec<T>, submission_of: impl Fn(&T) -> Submission) {
-        if !self.duplicates {
-            keep_newest_of_each_id(jobs, submission_of);
-        }
-    }
-
-    /// The encoded `JobInfo` of each job that is listed, in the order of the listing. The answer is one of `ListHistory`,
-    /// whose jobs do not refer to each other.
-    pub fn encoded_in_order<'a>(&self, packed: &'a PackedJobs) -> Result<Vec<&'a [u8]>, DecodeError> {
-        let mut failure = None;
-        let taken = packed.jobs(&mut failure).enumerate().filter(|(_, job)| self.takes(job));
-        let mut places: Vec<_> = taken.map(|(at, job)| (place(&job), at, Submission::of(&job))).collect();
-        self.drop_duplicates(&mut places, |(_, _, submission)| *submission);
-        places.sort_unstable();
-        failure.map_or_else(|| places.into_iter().map(|(_, at, _)| packed.row(at)).collect(), Err)
-    }
-
-    /// Cuts the times of the jobs to the period if that is wanted, and sorts the jobs.
-    pub fn arrange(&self, jobs: &mut [Job]) {
-        jobs.iter_mut().for_each(|job| self.truncate(job));
-        jobs.sort_by_key(place);
-    }
-
-    pub(super) fn truncate(&self, job: &mut Job) {
+    /// Cuts the times of the job to the period, if that is wanted.
+    pub fn truncate(&self, job: &mut Job) {
         if self.is_truncated {
             job.truncate(self.start_ms, self.end_ms);
         }
@@ -138,17 +136,17 @@ impl RunQuery {
         }
     }
 
-    pub fn lines(&self, jobs: Vec<Job>) -> Vec<Run> {
+    /// Whether only some steps are wanted, as in `12.0`.
+    pub fn names_steps(&self) -> bool {
+        self.jobs.iter().any(|id| id.step.is_some())
+    }
+
+    /// The job's own line and those of its steps, as far as they are wanted.
+    pub fn lines(&self, job: Job) -> Vec<Run> {
         let asked: Vec<u32> = self.jobs.iter().filter_map(|id| id.step).map(|step| step.0).collect();
         let is_shown = |step| !self.allocations && (asked.is_empty() || asked.contains(&step));
-        jobs.into_iter().flat_map(|job| Run::lines(job, asked.is_empty(), is_shown)).collect()
+        Run::lines(job, asked.is_empty(), is_shown)
     }
-}
-
-/// As they were submitted; tasks of an array together, and those that still wait last.
-pub(super) fn place(job: &Job) -> (u64, u64, u64) {
-    let is_rest = job.row.array_job_id != 0 && job.row.array_task.is_none();
-    (job.row.submit_ms, job.order() | if is_rest { u32::MAX.into() } else { 0 }, job.row.sluid)
 }
 
 /// A time in one of sacct's forms, as seen at `now_ms`.

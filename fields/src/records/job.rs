@@ -53,6 +53,11 @@ impl Job {
         }
     }
 
+    /// The message from which [`Job::new`] makes it.
+    pub fn into_info(self) -> JobInfo {
+        JobInfo { row: Some(JobRow { spec: Some(self.spec), ..self.row }), ..self.info }
+    }
+
     /// The jobs in an answer.
     pub fn all(jobs: Vec<JobInfo>, now_ms: u64, cluster: &str) -> Vec<Self> {
         let cluster = Arc::from(cluster);

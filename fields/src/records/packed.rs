@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use muster_proto::wire::{JobList, SimilarJob};
+use muster_proto::wire::{HistoryPageEnd, JobInfo, JobList, SimilarJob};
 use prost::encoding::{DecodeContext, WireType, decode_key, decode_varint, skip_field};
 use prost::{DecodeError, Message};
 
@@ -22,6 +22,8 @@ pub struct PackedJobs {
     starts: Vec<u32>,
     /// The cluster's clock.
     pub now_ms: u64,
+    /// `None`: it is no page of the history.
+    pub(super) page_end: Option<HistoryPageEnd>,
     cluster: Arc<str>,
 }
 
@@ -66,7 +68,7 @@ impl PackedJobs {
                 others.merge_field(number, wire_type, &mut rest, DecodeContext::default())?;
             }
         }
-        Ok(Self { starts, now_ms: others.now_ms, cluster: cluster.into(), list })
+        Ok(Self { starts, now_ms: others.now_ms, page_end: others.page_end, cluster: cluster.into(), list })
     }
 
     pub fn len(&self) -> usize {
@@ -96,8 +98,14 @@ impl PackedJobs {
         (0..self.len()).map_while(move |at| reader.get(at).cloned().map_err(|why| *failure = Some(why)).ok())
     }
 
+    /// The job at this position and its encoded `JobInfo`, in a list whose jobs do not refer to each other.
+    pub(super) fn whole_job(&self, at: usize) -> Result<(Job, Bytes), DecodeError> {
+        let row = self.row(at)?;
+        Ok((Job::new(JobInfo::decode(row)?, self.now_ms, &self.cluster), self.list.slice_ref(row)))
+    }
+
     /// The encoded `JobInfo` at this position.
-    pub(super) fn row(&self, at: usize) -> Result<&[u8], DecodeError> {
+    fn row(&self, at: usize) -> Result<&[u8], DecodeError> {
         // A position that the list does not have reads as a message that is cut off.
         delimited(&mut self.starts.get(at).map_or(&[][..], |start| &self.list[*start as usize..]))
     }
@@ -186,7 +194,6 @@ fn delimited<'a>(bytes: &mut &'a [u8]) -> Result<&'a [u8], DecodeError> {
 #[cfg(test)]
 mod tests {
     use muster_proto::durable::{JobRow, JobSpec};
-    use muster_proto::wire::JobInfo;
 
     use super::*;
 
@@ -200,7 +207,7 @@ mod tests {
     }
 
     fn packed(jobs: Vec<JobInfo>) -> Bytes {
-        JobList { jobs, index: 7, now_ms: 9 }.encode_to_vec().into()
+        JobList { jobs, index: 7, now_ms: 9, page_end: None }.encode_to_vec().into()
     }
 
     #[test]

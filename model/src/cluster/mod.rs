@@ -75,7 +75,8 @@ pub use tables::buffers::{BufferDuty, PoolSpace};
 pub use tables::changes::{Changes, Event, Row, RowError, Table};
 pub use tables::cluster::Cluster;
 pub use tables::history::{
-    HistoryFilter, KeyRange, history_key, history_rows, imported_sluid, index_keys, is_key_of, run_of_key,
+    HistoryFilter, KeyRange, history_key, history_key_prefix, history_rows, imported_sluid, index_filters, index_keys,
+    is_key_of, run_of_key,
 };
 pub use tables::job::{
     Job, STEPLESS_RUN_MS, allocations, began_ms, can_wait, is_ending, is_over, node_is_over, step_id_of,

@@ -17,16 +17,12 @@ pub fn count(ranges: &[TaskRange]) -> u64 {
 /// Whether `task` is in `ranges`, which are canonical. Takes a binary search.
 pub fn contains(ranges: &[TaskRange], task: u32) -> bool {
     let after = ranges.partition_point(|range| range.last < task);
-    ranges.get(after).is_some_and(|range| range_contains(range, task))
+    ranges.get(after).is_some_and(|range| range.has(task))
 }
 
 /// The same for ranges in any form.
 pub fn names(ranges: &[TaskRange], task: u32) -> bool {
-    ranges.iter().any(|range| range_contains(range, task))
-}
-
-fn range_contains(range: &TaskRange, task: u32) -> bool {
-    range.first <= task && task <= range.last && (task - range.first).is_multiple_of(range.step.max(1))
+    ranges.iter().any(|range| range.has(task))
 }
 
 /// All tasks, ascending within each range.
@@ -62,7 +58,7 @@ pub fn remove_all(ranges: &[TaskRange], taken: &[u32]) -> Vec<TaskRange> {
         let step = range.step.max(1);
         let mut first = range.first;
         while let Some(task) = taken.next_if(|task| *task <= range.last) {
-            if !range_contains(range, task) || task < first {
+            if !range.has(task) || task < first {
                 continue;
             }
             if task > first {

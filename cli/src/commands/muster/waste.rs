@@ -1,8 +1,6 @@
 //! `muster waste`: what users and accounts were given, against what they used.
 
-use muster_fields::own::{Waste, WasteRow};
-use muster_fields::records::Job;
-use muster_proto::wire::ListHistory;
+use muster_fields::own::{Waste, WasteRow, WasteSums};
 use serde_json::json;
 
 use super::audit::time_ms;
@@ -47,10 +45,8 @@ fn run(arguments: &Arguments<'_>) -> u8 {
 }
 
 async fn ask(reach: &Reach, accounts: &[String], since_ms: u64, until_ms: u64) -> Result<Waste, Refusal> {
-    let tree = reach.client.account_tree().await?;
-    let question = ListHistory { accounts: tree.with_sub_accounts(accounts), ..Waste::question(since_ms, until_ms) };
-    let list = reach.client.history(question).await?;
-    Ok(Waste::of(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter(), &tree, accounts, since_ms, until_ms))
+    let sums = WasteSums::new(reach.client.account_tree().await?, accounts.to_vec(), since_ms..until_ms);
+    Ok(reach.client.read_history(sums.question(), &reach.cluster, sums).await?.sink.finish())
 }
 
 fn period(arguments: &Arguments<'_>) -> Result<(u64, u64), String> {

@@ -1,66 +1,59 @@
 //! The question, and its listing: a line a job, and a line a step.
 
+use std::sync::Arc;
+
 use muster_fields::json;
-use muster_fields::records::{Job, RunQuery, Submission};
 use muster_fields::text::Durations;
 use muster_proto::wire::read_script::Stored;
-use muster_proto::wire::{JobList, ListAccounting, reply, request};
+use muster_proto::wire::{ListAccounting, reply, request};
 
+use super::kept::{KeptRun, KeptRuns};
 use super::query::HistoryQuery;
 use super::stored;
-use crate::connect::{Reach, Refusal, Reporter, listing_to_stdout};
+use crate::connect::{Reach, Reporter, listing_to_stdout, now_ms};
 use crate::listing::Options;
 
-pub(super) async fn run(reach: &Reach, query: &HistoryQuery, options: Options<'_>, reporter: Reporter) -> u8 {
-    let list = match list(reach, &query.runs).await {
-        Ok(list) => list,
+pub(super) async fn run(reach: &Reach, query: &Arc<HistoryQuery>, options: Options<'_>, reporter: Reporter) -> u8 {
+    let kept = match KeptRuns::read(reach, query, options).await {
+        Ok(kept) => kept,
         Err(refusal) => return refusal.report(reporter, &refusal.text),
     };
-    let mut jobs = Job::all(list.jobs, list.now_ms, &reach.cluster);
-    jobs.retain(|job| query.runs.takes(job));
-    query.runs.drop_duplicates(&mut jobs, Submission::of);
-    if jobs.is_empty()
+    if kept.runs.is_empty()
         && let Some(complaint) = unknown_qos(reach, &query.runs.filter.of_job.qos).await
     {
         reporter.error(&complaint);
         reporter.fatal("problem processing qos list");
         return 1;
     }
-    let mut jobs = as_listed(jobs, query, options);
-    if query.stored != Stored::None {
-        if query.notation.is_none() {
-            return stored::print(reach, &jobs, query.stored, options, reporter).await;
-        }
-        jobs = match stored::readable(reach, jobs, query.stored).await {
-            Ok(jobs) => jobs,
-            Err(refusal) => return refusal.report(reporter, &refusal.text),
-        };
+    if query.stored == Stored::None {
+        return print(reach, query, options, kept.runs.iter().map(|run| (&kept, run)));
     }
-    let lines = query.runs.lines(jobs);
-    match query.notation {
-        Some(notation) => notation.print(reach, |out| json::runs(out, &lines)),
-        None => {
-            u8::from(!listing_to_stdout([query.listing.print(&lines, &options.printer(list.now_ms, Durations::Long))]))
+    let jobs: Vec<_> = kept.runs.iter().map(|run| kept.job(run)).collect();
+    let Some(notation) = query.notation else {
+        return stored::print(reach, &jobs, query.stored, options, reporter).await;
+    };
+    match stored::readable(reach, jobs, query.stored).await {
+        Ok(jobs) => {
+            notation.print(reach, |out| json::streamed_runs(out, jobs.into_iter().map(|it| query.runs.lines(it))))
         }
+        Err(refusal) => refusal.report(reporter, &refusal.text),
     }
 }
 
-/// The jobs in the form and order that the options ask for.
-pub(super) fn as_listed(mut jobs: Vec<Job>, query: &HistoryQuery, options: Options<'_>) -> Vec<Job> {
-    jobs.iter_mut().for_each(|job| job.expands_patterns = options.parsed.has("expand-patterns"));
-    if options.parsed.has("array") {
-        jobs = jobs.into_iter().flat_map(by_task).collect();
+/// `own` is the cluster that a document in JSON names. Returns the exit code.
+pub(super) fn print<'a>(
+    own: &Reach,
+    query: &HistoryQuery,
+    options: Options<'_>,
+    runs: impl Iterator<Item = (&'a KeptRuns, &'a KeptRun)>,
+) -> u8 {
+    if let Some(notation) = query.notation {
+        let lines = runs.map(|(kept, run)| query.runs.lines(kept.job(run)));
+        return notation.print(own, |out| json::streamed_runs(out, lines));
     }
-    query.runs.arrange(&mut jobs);
-    jobs
-}
-
-async fn list(reach: &Reach, query: &RunQuery) -> Result<JobList, Refusal> {
-    let list = reach.client.history(query.question()).await?;
-    match query.wider_question(list.jobs.iter().flat_map(|job| &job.row).map(|row| row.het_job_id)) {
-        Some(question) => reach.client.history(question).await,
-        None => Ok(list),
-    }
+    let top = query.listing.top(&options.printer(now_ms(), Durations::Long));
+    let texts = runs.map(|(kept, run)| kept.text(run));
+    u8::from(!(listing_to_stdout([top]) && listing_to_stdout(texts)))
 }
 
 /// What Slurm says if one of the names is no QOS.
@@ -71,18 +64,4 @@ async fn unknown_qos(reach: &Reach, names: &[String]) -> Option<String> {
     let known: Vec<String> = list.qos.into_iter().map(|qos| qos.name).collect();
     let name = names.iter().find(|name| !known.contains(name))?;
     Some(format!("You gave a bad qos '{name}'. Valid QOS's are {}", known.join(",")))
-}
-
-/// `--array`: a job for each task that has no record of its own.
-fn by_task(mut job: Job) -> Vec<Job> {
-    let ranges = std::mem::take(&mut job.row.pending_tasks);
-    if ranges.is_empty() {
-        return vec![job];
-    }
-    let tasks = ranges.iter().flat_map(|range| (range.first..=range.last).step_by(range.step.max(1) as usize));
-    let of_task = |task| {
-        job.row.array_task = Some(task);
-        job.clone()
-    };
-    tasks.map(of_task).collect()
 }

@@ -3,9 +3,12 @@
 mod ask;
 mod completion;
 mod filter;
+mod kept;
 mod merge;
 mod query;
 mod stored;
+
+use std::sync::Arc;
 
 use muster_dialect::conf::AccountingStorage;
 use muster_dialect::options::tables::SACCT;
@@ -30,7 +33,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         return u8::from(!to_stdout(&text));
     }
     let query = match HistoryQuery::read(options, now_ms()) {
-        Ok(query) => query,
+        Ok(query) => Arc::new(query),
         Err(error) => return error.report(reporter),
     };
     let site = match Site::read() {
@@ -53,7 +56,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
 }
 
 /// Both results are the exit code. As in Slurm, `SLURM_CLUSTERS` does not count, and an unknown cluster has no jobs.
-fn list(site: &Site, query: &HistoryQuery, options: Options<'_>, reporter: Reporter) -> Result<u8, u8> {
+fn list(site: &Site, query: &Arc<HistoryQuery>, options: Options<'_>, reporter: Reporter) -> Result<u8, u8> {
     let own = site.reach(reporter).map_err(|error| error.report(reporter))?;
     let names = options.words("clusters", "");
     let sites = if options.parsed.has("allclusters") || names.iter().any(|name| name.eq_ignore_ascii_case("all")) {

@@ -2,8 +2,8 @@
 
 use muster_dialect::errno;
 use muster_fields::Problem;
-use muster_fields::own::{JobEfficiency, JobRecords, JobUsage, JobView, Waste, Why, explain};
-use muster_fields::records::{Job, PackedJobs};
+use muster_fields::own::{JobEfficiency, JobRecords, JobUsage, JobView, WasteSums, Why, explain};
+use muster_fields::records::{Job, PackedJobs, first_page};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
@@ -86,12 +86,9 @@ pub(super) async fn waste(call: &mut RestCall) -> Result<Answer, Problem> {
         return Err(wrong("since", "Expected a time before \"until\""));
     }
     let named: Vec<String> = call.parameters("accounts").map(str::to_lowercase).collect();
-    let tree = account_tree(call).await?;
-    let accounts = tree.with_sub_accounts(&named);
-    let question = ListHistory { accounts, packed: true, ..Waste::question(since_ms, until_ms) };
-    let jobs = call.ask_for_jobs(Body::ListHistory(question), "Unable to query jobs").await?;
-    let waste = call.in_background(move || with_all(&jobs, |jobs| Waste::of(jobs, &tree, &named, since_ms, until_ms)));
-    Ok(Answer::own(&waste.await??))
+    let sums = WasteSums::new(account_tree(call).await?, named, since_ms..until_ms);
+    let pages = call.read_history(first_page(sums.question()), sums, |_| Ok(())).await?;
+    Ok(Answer::own(&pages.sink.finish()))
 }
 
 /// All that the id in the path means.

@@ -1,19 +1,26 @@
 //! Lists current and past jobs, as `sacct` does.
 
+use std::collections::BTreeMap;
+
 use muster_dialect::errno;
-use muster_fields::records::{PackedJobs, PackedRuns, RunQuery};
+use muster_fields::records::RunQuery;
 use muster_fields::{Problem, json};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::read_script::Stored;
-use muster_proto::wire::{ListHistory, ReadScript, reply, request};
+use muster_proto::wire::{ReadScript, reply, request};
+use tokio::runtime::Handle;
 
+use super::found_runs::FoundRuns;
 use super::job_filters;
+use super::run_reader::RunReader;
 use super::source::warn_if_empty;
-use crate::rest::answer::Answer;
+use crate::rest::answer::{Answer, SHORT_RECORDS_MAX};
 use crate::rest::call::{RestCall, invalid_query, unexpected};
 
 /// Scripts in one answer. Each is a request to the cluster, and may have megabytes.
 const SCRIPTS_MAX: usize = 16;
+/// So many bytes of encoded steps or of a script count as one record of an answer.
+const RECORD_BYTES: usize = 1_024;
 
 pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
     let query = job_filters::read(call).await?;
@@ -22,56 +29,55 @@ pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
         warn_if_empty(call, "jobs", 0);
         return Ok(Answer::new(|out| json::runs(out, &[])));
     }
-    let mut found = runs(call, query).await?;
-    if call.flag("show_batch_script")? {
-        add_scripts(call, &mut found).await?;
-    }
-    Ok(records(call, found))
+    let found = FoundRuns::of(call, query).await?;
+    let scripts = if call.flag("show_batch_script")? { scripts(call, &found).await? } else { BTreeMap::new() };
+    records(call, found, scripts).await
 }
 
 pub(super) async fn one(call: &mut RestCall) -> Result<Answer, Problem> {
-    let found =
-        runs(call, RunQuery { jobs: job_filters::ids(&call.name, "#/job_id/")?, ..RunQuery::default() }).await?;
-    Ok(records(call, found))
+    let query = RunQuery { jobs: job_filters::ids(&call.name, "#/job_id/")?, ..RunQuery::default() };
+    let found = FoundRuns::of(call, query).await?;
+    records(call, found, BTreeMap::new()).await
 }
 
-pub(super) async fn runs(call: &RestCall, query: RunQuery) -> Result<PackedRuns, Problem> {
-    let mut jobs = ask(call, query.question()).await?;
-    // A job that cannot be decoded is in the second answer too, and is reported there.
-    let wider = query.wider_question(jobs.jobs(&mut None).map(|job| job.row.het_job_id));
-    if let Some(question) = wider {
-        jobs = ask(call, question).await?;
-    }
-    call.in_background(move || PackedRuns::select(query, jobs)).await?.map_err(|_| unexpected())
-}
-
-async fn ask(call: &RestCall, question: ListHistory) -> Result<PackedJobs, Problem> {
-    call.ask_for_jobs(request::Body::ListHistory(ListHistory { packed: true, ..question }), "Unable to query jobs")
-        .await
-}
-
-/// As in sacct, a script that the caller may not read is left out.
-async fn add_scripts(call: &RestCall, runs: &mut PackedRuns) -> Result<(), Problem> {
-    if runs.jobs().len() > SCRIPTS_MAX {
+/// By SLUID. As in sacct, a script that the caller may not read is left out.
+async fn scripts(call: &RestCall, found: &FoundRuns) -> Result<BTreeMap<u64, String>, Problem> {
+    if found.runs.len() > SCRIPTS_MAX {
         return Err(invalid_query(format!("More than {SCRIPTS_MAX} jobs match"), "#/show_batch_script/"));
     }
-    for job in Vec::from_iter(runs.jobs()) {
-        let target = Some(JobTarget { sluid: job.row.sluid, job_id: job.row.job_id, ..JobTarget::default() });
+    let mut scripts = BTreeMap::new();
+    for run in &found.runs {
+        let target = Some(JobTarget { sluid: run.id.sluid, job_id: run.submission.job_id(), ..JobTarget::default() });
         let question = request::Body::ReadScript(ReadScript { target, stored: Stored::Script.into() });
         match call.ask(question, "Unable to query the script").await {
             Ok(reply::Body::Script(script)) => {
-                _ = runs.scripts.insert(job.row.sluid, String::from_utf8_lossy(&script.text).into_owned())
+                scripts.insert(run.id.sluid, String::from_utf8_lossy(&script.text).into_owned());
             }
             Err(problem) if problem.error == errno::ESLURM_USER_ID_MISSING => {}
             other => return Err(other.err().unwrap_or_else(unexpected)),
         }
     }
-    Ok(())
+    Ok(scripts)
 }
 
-fn records(call: &mut RestCall, runs: PackedRuns) -> Answer {
-    warn_if_empty(call, "jobs", runs.line_count);
-    // A page of a script is about as long as a record.
-    let pages: usize = runs.scripts.values().map(|script| script.len() / 4_096).sum();
-    Answer::list(runs.line_count + pages, move |out| json::packed_runs(out, &runs))
+async fn records(call: &mut RestCall, found: FoundRuns, scripts: BTreeMap<u64, String>) -> Result<Answer, Problem> {
+    let count = found.runs.len();
+    warn_if_empty(call, "jobs", count);
+    let mut reader = RunReader::new(call, found, scripts);
+    // A short answer is written at once, by a thread that cannot wait for records.
+    if (1..=SHORT_RECORDS_MAX).contains(&count) {
+        reader.fetch(&Vec::from_iter(0..count)).await?;
+    }
+    let has_all = count.checked_sub(1).is_none_or(|last| reader.has(last));
+    let size = if has_all { count + reader.bytes() / RECORD_BYTES } else { usize::MAX };
+    let runtime = Handle::current();
+    let mut read = move |positions: &[usize]| {
+        if !reader.has(positions[0]) {
+            // May wait: a long answer is written by a thread of the blocking pool.
+            runtime.block_on(reader.fetch(positions))?;
+        }
+        reader.lines(positions[0])
+    };
+    let cause = |problem: Problem| format!("{}: {}", problem.note.description, problem.note.source);
+    Ok(Answer::list(size, move |out| json::fetched_runs(out, count, &mut |positions| read(positions).map_err(cause))))
 }

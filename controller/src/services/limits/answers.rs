@@ -105,6 +105,11 @@ impl AnswerMemory {
 }
 
 impl ReservedMemory {
+    /// Memory for a part of the same answer that is dropped by itself.
+    pub(crate) fn another(&self) -> Self {
+        self.answers.begin(self.for_trusted)
+    }
+
     /// Takes `bytes` more. `false`: there is no memory left.
     pub(crate) fn grow(&mut self, bytes: usize) -> bool {
         let mut used = self.answers.used();

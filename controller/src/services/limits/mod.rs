@@ -29,6 +29,9 @@
 //! | memory of answers | 1 GiB; 1/4 reserved | a share | `answers.rs` |
 //! | time to read an answer | 60 s | | `answers.rs` |
 //! | listings and `--test-only` at once; waiting | 4; 1,024, 1/8 reserved | 2 at once; a share | `places.rs` |
+//! | listings of the history at once, on a thread of their own; waiting | the same again | the same | `places.rs` |
+//! | one page of the history | 2 MiB, 200 ms | | `views/history/` |
+//! | keys of REST's lists of past jobs | 512 MiB; 1/8 reserved | a share | `requests.rs` |
 //! | jobs, users and names in one query | 10,000; 1,000 ranges of tasks | | `request/bounds.rs` |
 //! | changes in one message of a watch | 64 | one message waits | `api/watch.rs` |
 //! | commands that wait for the log | 4,096, 48 MiB; 1/4 reserved | a share | `propose/room.rs` |
@@ -40,7 +43,7 @@ mod places;
 mod rate_limits;
 mod requests;
 
-pub(crate) use answers::{AnswerMemory, ReservedMemory, SMALL_BYTES, UnreadAnswer};
+pub(crate) use answers::{ANSWER_BYTES_MAX, AnswerMemory, ReservedMemory, SMALL_BYTES, UnreadAnswer};
 pub(crate) use budget::BudgetCheck;
 pub(crate) use places::{Place, Places};
 pub(crate) use requests::Limits;

@@ -12,7 +12,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 /// Listings that are built at once.
 const AT_ONCE_MAX: usize = 4;
-/// Of these, for one user. With two, a long `sacct` does not delay the same user's `squeue`.
+/// Of these, for one user. With two, a long listing does not delay the same user's short one.
 const OF_ONE_USER_MAX: usize = 2;
 /// Requests that wait for a place. An eighth is reserved for administrators, and each user has a share of the others.
 /// Further requests are refused, and retried by the client.

@@ -24,6 +24,8 @@ const WAITS_MAX: usize = 16_384;
 const WATCHES_MAX: usize = 4_096;
 /// Jobs whose nodes are being asked for measures.
 const MEASUREMENTS_MAX: usize = 16;
+/// The keys of the jobs that the REST API lists from the history, bytes. One user can sort a million.
+const KEYS_BYTES_MAX: usize = 512 << 20;
 /// Credentials of read requests that are checked at once. munged has two threads, and changes should not wait for reads.
 const READ_CREDENTIALS_AT_ONCE_MAX: usize = 2;
 
@@ -36,6 +38,7 @@ pub(crate) struct Limits {
     waits: Shares,
     watches: Shares,
     measurements: Shares,
+    keys: Shares,
     budgets: Mutex<Budgets>,
     /// Read requests whose credential is being checked.
     read_credentials: Semaphore,
@@ -51,6 +54,7 @@ impl Limits {
             waits: with_reserve(WAITS_MAX),
             watches: with_reserve(WATCHES_MAX),
             measurements: with_reserve(MEASUREMENTS_MAX),
+            keys: with_reserve(KEYS_BYTES_MAX),
             budgets: Mutex::new(Budgets::new(RateLimits::of(config))),
             read_credentials: Semaphore::new(READ_CREDENTIALS_AT_ONCE_MAX),
         }
@@ -80,6 +84,11 @@ impl Limits {
     /// A place to ask the nodes of a job for measures.
     pub(crate) fn measure(&self, holder: Holder) -> Option<Share> {
         self.measurements.take(holder, 1)
+    }
+
+    /// Memory for the keys of a list of past jobs.
+    pub(crate) fn keep_keys(&self, holder: Holder, bytes: usize) -> Option<Share> {
+        self.keys.take(holder, bytes)
     }
 
     /// Charges one request to the budget of `uid`.

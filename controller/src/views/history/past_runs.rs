@@ -3,56 +3,98 @@
 //! Only the part that the narrowest filter of a query names is read. So a listing of one job takes as long with a
 //! million finished jobs as with a hundred.
 
-use muster_dialect::errno;
-use muster_model::cluster::{HistoryFilter, Job, Table, history_key};
+use std::collections::BTreeSet;
+
+use muster_model::cluster::{HistoryFilter, Job, KeyRange, Table, history_key, index_filters};
+use muster_proto::durable::JobRow;
 use muster_proto::wire::ListHistory;
-use muster_raft_store::KeyAndValue;
+use muster_raft_store::FoundRows;
 
+use super::preview::Preview;
+use crate::purge::Disk;
 use crate::request::{Refusal, Visibility, damaged_row, decode_row};
+use crate::state::PART_RECORDS;
 
-/// Rows of the history that are read for one answer.
-const ROWS_MAX: usize = 1_000_000;
-/// Rows read at once.
-const CHUNK_ROWS: usize = 1_000;
+/// The rows of the history: those on disk, or those of a test.
+pub(super) trait StoredRuns {
+    /// As [`muster_raft_store::Replica::find_rows`].
+    fn find(&self, range: &KeyRange, limit: usize, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<FoundRows, Refusal>;
+    /// The run with this key.
+    fn run(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Refusal>;
+}
 
-/// Calls `take` with each run that `request` may mean, and the size of its row. A run may come twice, and others
-/// come too.
-///
-/// `rows` reads the rows of a table from the first key on and before the second, at most so many. `row` reads one row of
-/// the history.
-pub(super) async fn past_runs(
-    rows: impl Fn(Table, &[u8], &[u8], usize) -> Result<Vec<KeyAndValue>, Refusal>,
-    row: impl Fn(&[u8]) -> Result<Option<Vec<u8>>, Refusal>,
-    visibility: &Visibility,
-    request: &ListHistory,
-    mut take: impl FnMut(Job, usize) -> Result<(), Refusal>,
-) -> Result<(), Refusal> {
-    let mut left = ROWS_MAX;
-    let filters = narrowest(visibility, request).into_iter();
-    for range in filters.flat_map(|filter| filter.ranges(request.start_ms, request.end_ms)) {
-        let mut next = Some(range.from);
-        while let Some(from) = next {
-            let found = rows(range.table, &from, &range.to, CHUNK_ROWS)?;
-            left = left.checked_sub(found.len()).ok_or_else(|| Refusal::slurm(errno::ESLURM_RESULT_TOO_LARGE))?;
-            next = found.last().filter(|_| found.len() == CHUNK_ROWS).map(|(last, _)| [&last[..], &[0]].concat());
-            for (key, value) in found {
-                let (key, value) = match range.table {
-                    Table::History => (&key[..], Some(value)),
-                    _ => (history_key(&key), row(history_key(&key))?),
-                };
-                // A purge may have taken the run since its index was read.
-                let Some(value) = value else { continue };
-                let job = Job::of(decode_row(Table::History, key, &value)?);
-                take(job.ok_or_else(|| damaged_row(Table::History, key))?, value.len())?;
+/// Reads each run that a request may mean once, in the order of the keys. Other runs come too.
+pub(super) struct PastRuns<'a> {
+    filters: BTreeSet<HistoryFilter<'a>>,
+    /// What is left to read, the last range first.
+    ranges: Vec<(HistoryFilter<'a>, KeyRange)>,
+}
+
+impl<'a> PastRuns<'a> {
+    /// Begins at `key`.
+    pub(super) fn from_key(visibility: &'a Visibility, request: &'a ListHistory, key: &[u8]) -> Self {
+        let filters = narrowest(visibility, request);
+        let mut ranges = Vec::new();
+        for filter in &filters {
+            for mut range in filter.ranges(request.start_ms, request.end_ms) {
+                if &range.from[..] < key {
+                    range.from = key.to_vec();
+                }
+                if range.from < range.to {
+                    ranges.push((*filter, range));
+                }
             }
-            tokio::task::yield_now().await;
         }
+        ranges.sort_unstable_by(|(_, one), (_, other)| other.from.cmp(&one.from));
+        Self { filters, ranges }
     }
-    Ok(())
+
+    /// The key at which the next read begins. `None`: all runs were read.
+    pub(super) fn next_key(&self) -> Option<&[u8]> {
+        self.ranges.last().map(|(_, range)| &range.from[..])
+    }
+
+    /// The next few runs, each with the key under which it was found. There may be none although more follow.
+    pub(super) fn read(&mut self, stored: &impl StoredRuns, preview: &Preview) -> Result<Vec<(Vec<u8>, Job)>, Refusal> {
+        let Some((filter, range)) = self.ranges.pop() else { return Ok(Vec::new()) };
+        let is_index = range.table != Table::History;
+        let found = stored.find(&range, PART_RECORDS, &|value| is_index || preview.passes(value))?;
+        if let Some(from) = found.next {
+            self.ranges.push((filter, KeyRange { from, ..range }));
+        }
+        let mut runs = Vec::with_capacity(found.rows.len());
+        for (key, mut value) in found.rows {
+            if is_index {
+                // A purge may have taken the run since its index was read.
+                match stored.run(history_key(&key))? {
+                    Some(run) if preview.passes(&run) => value = run,
+                    _ => continue,
+                }
+            }
+            let row: JobRow = decode_row(Table::History, history_key(&key), &value)?;
+            // Several filters may lead to one run. It comes with the first of them.
+            if index_filters(&row).any(|other| other < filter && self.filters.contains(&other)) {
+                continue;
+            }
+            let job = Job::of(row).ok_or_else(|| damaged_row(Table::History, history_key(&key)))?;
+            runs.push((key, job));
+        }
+        Ok(runs)
+    }
+}
+
+impl StoredRuns for Disk<'_> {
+    fn find(&self, range: &KeyRange, limit: usize, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<FoundRows, Refusal> {
+        self.find_rows(range, limit, is_wanted)
+    }
+
+    fn run(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
+        self.row(Table::History, key)
+    }
 }
 
 /// Filters of one kind that find all runs that the request means.
-fn narrowest<'a>(visibility: &'a Visibility, request: &'a ListHistory) -> Vec<HistoryFilter<'a>> {
+fn narrowest<'a>(visibility: &'a Visibility, request: &'a ListHistory) -> BTreeSet<HistoryFilter<'a>> {
     let ListHistory { targets, users, accounts, .. } = request;
     // The history has no index by sluid.
     let by_id = !targets.is_empty() && targets.iter().all(|target| target.sluid == 0);
@@ -64,20 +106,20 @@ fn narrowest<'a>(visibility: &'a Visibility, request: &'a ListHistory) -> Vec<Hi
         }
         Visibility::All if !users.is_empty() => users.iter().map(|uid| HistoryFilter::User(*uid)).collect(),
         Visibility::All if !accounts.is_empty() => accounts.iter().map(|name| HistoryFilter::Account(name)).collect(),
-        Visibility::All => vec![HistoryFilter::All],
+        Visibility::All => [HistoryFilter::All].into(),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use std::cell::Cell;
-    use std::collections::{BTreeMap, BTreeSet};
+    use std::collections::BTreeMap;
 
     use muster_model::cluster::history_rows;
-    use muster_proto::durable::{Identity, JobRow, JobSpec, JobTarget, Policy, Request, TaskRange};
+    use muster_proto::durable::{Identity, JobSpec, JobTarget, Policy, Request, TaskRange};
     use proptest::prelude::*;
 
-    use super::super::history::is_wanted;
+    use super::super::wanted::is_wanted;
     use super::*;
     use crate::request::Viewer;
 
@@ -97,26 +139,34 @@ mod tests {
             Self { rows: rows.collect(), read: Cell::new(0) }
         }
 
-        fn rows(&self, table: Table, from: &[u8], to: &[u8], limit: usize) -> Vec<KeyAndValue> {
-            let rows = self.rows.range((table, from.to_vec())..);
-            let rows = rows.take_while(|((of, key), _)| *of == table && &key[..] < to).take(limit);
-            let rows: Vec<_> = rows.map(|((_, key), value)| (key.clone(), value.clone())).collect();
-            self.read.set(self.read.get() + rows.len());
-            rows
+        /// The SLUIDs of the jobs that are listed, in ascending order. Each read begins anew, as a page does.
+        fn list(&self, visibility: &Visibility, request: &ListHistory) -> Result<Vec<u64>, Refusal> {
+            let (mut listed, mut next) = (Vec::new(), Some(Vec::new()));
+            while let Some(key) = next {
+                let mut runs = PastRuns::from_key(visibility, request, &key);
+                let found = runs.read(self, &Preview::new(request, None, &Default::default()))?;
+                let wanted = found.iter().filter(|(_, job)| is_listed(visibility, request, job));
+                listed.extend(wanted.map(|(_, job)| job.sluid()));
+                next = runs.next_key().map(Vec::from);
+            }
+            listed.sort_unstable();
+            Ok(listed)
+        }
+    }
+
+    impl StoredRuns for Store {
+        /// Looks at three rows at most, so that most ranges take several reads.
+        fn find(&self, range: &KeyRange, _: usize, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<FoundRows, Refusal> {
+            let mut rows = self.rows.range((range.table, range.from.clone())..(range.table, range.to.clone()));
+            let searched = rows.by_ref().take(3).inspect(|_| self.read.set(self.read.get() + 1));
+            let found = searched.filter(|(_, value)| is_wanted(value));
+            let found = found.map(|((_, key), value)| (key.clone(), value.clone())).collect();
+            Ok(FoundRows { rows: found, next: rows.next().map(|((_, key), _)| key.clone()) })
         }
 
-        /// The SLUIDs of the jobs that are listed.
-        fn list(&self, visibility: &Visibility, request: &ListHistory) -> BTreeSet<u64> {
-            let mut listed = BTreeSet::new();
-            let take = |job: Job, _| {
-                listed.extend(Some(job.sluid()).filter(|_| is_listed(visibility, request, &job)));
-                Ok(())
-            };
-            let rows = |table, from: &[u8], to: &[u8], limit| Ok(self.rows(table, from, to, limit));
-            let row = |key: &[u8]| Ok(self.rows(Table::History, key, &[key, &[0]].concat(), 1).pop().map(|row| row.1));
-            let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
-            runtime.block_on(past_runs(rows, row, visibility, request, take)).unwrap();
-            listed
+        fn run(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
+            self.read.set(self.read.get() + 1);
+            Ok(self.rows.get(&(Table::History, key.to_vec())).cloned())
         }
     }
 
@@ -185,12 +235,12 @@ mod tests {
         #![proptest_config(ProptestConfig { cases: 1_000, failure_persistence: None, ..ProptestConfig::default() })]
 
         #[test]
-        fn each_query_lists_what_a_look_at_every_finished_job_finds(jobs in jobs(), request in request(), own: bool) {
+        fn each_query_lists_once_what_a_look_at_every_finished_job_finds(jobs in jobs(), request in request(), own: bool) {
             let coordinator = Viewer { uid: 1, accounts: ["phys".to_owned()].into(), ..Viewer::default() };
             let visibility = &if own { Visibility::Own(coordinator) } else { Visibility::All };
             let wanted = jobs.iter().filter(|job| is_listed(visibility, &request, &Job::of((*job).clone()).unwrap()));
-            let wanted: BTreeSet<u64> = wanted.map(|job| job.sluid).collect();
-            prop_assert_eq!(Store::of(&jobs).list(visibility, &request), wanted);
+            let wanted: Vec<u64> = wanted.map(|job| job.sluid).collect();
+            prop_assert_eq!(Store::of(&jobs).list(visibility, &request), Ok(wanted));
         }
     }
 
@@ -212,14 +262,18 @@ mod tests {
         (0..count).map(job).collect()
     }
 
-    #[tokio::test]
-    async fn a_damaged_run_is_an_error() {
-        let store = Store::of(&hourly(1, 3, 1001, 0));
-        let rows = |table, from: &[u8], to: &[u8], limit| Ok(store.rows(table, from, to, limit));
-        let request = ListHistory { users: vec![1001], ..ListHistory::default() };
+    #[test]
+    fn a_damaged_run_is_an_error_and_a_purged_one_is_not() {
+        let by_name = ListHistory { names: vec!["x".to_owned()], ..ListHistory::default() };
+        let by_user = ListHistory { users: vec![1001], ..ListHistory::default() };
         for (stored, is_error) in [(Some(vec![0xff]), true), (Some(Vec::new()), true), (None, false)] {
-            let listed = past_runs(rows, |_| Ok(stored.clone()), &Visibility::All, &request, |_, _| Ok(())).await;
-            assert_eq!(listed.is_err(), is_error, "{stored:?}");
+            let mut store = Store::of(&hourly(1, 3, 1001, 0));
+            let key = store.rows.keys().find(|(table, _)| *table == Table::History).unwrap().clone();
+            store.rows.remove(&key);
+            store.rows.extend(stored.clone().map(|value| (key, value)));
+            for request in [&by_name, &by_user] {
+                assert_eq!(store.list(&Visibility::All, request).is_err(), is_error, "{stored:?}, {request:?}");
+            }
         }
     }
 
@@ -237,7 +291,7 @@ mod tests {
         for (listed, query) in queries {
             let [few, many] = [&few, &many].map(|jobs| {
                 let store = Store::of(jobs);
-                (store.list(&Visibility::All, &query).len(), store.read.get())
+                (store.list(&Visibility::All, &query).unwrap().len(), store.read.get())
             });
             assert!(few == many && few.0 == listed && few.1 <= 2 * listed, "{query:?}: {few:?}, {many:?}");
         }

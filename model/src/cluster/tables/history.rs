@@ -20,7 +20,7 @@ const KEY_BYTES: usize = 21;
 const LAST_CLASS: u8 = 14;
 
 /// The runs that a query reads.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum HistoryFilter<'a> {
     /// All runs.
     All,
@@ -105,7 +105,7 @@ pub fn run_of_key(key: &[u8]) -> Option<(u64, u32)> {
 
 /// The keys of the index that lead to the run with this key.
 pub fn index_keys(job: &JobRow, key: &[u8]) -> Vec<Vec<u8>> {
-    filters(job).map(|filter| [&filter.prefix(), key].concat()).collect()
+    index_filters(job).map(|filter| [&filter.prefix(), key].concat()).collect()
 }
 
 /// Longest comment in the history, bytes.
@@ -165,13 +165,17 @@ pub(crate) fn history_rows_naming(
         (spec.script, spec.exec.environment) = (script, environment);
         Box::new(spec)
     });
-    let end_ms = job.end_ms;
-    let class = lifetime_class(end_ms.saturating_sub(job.submit_ms));
-    let key = [&[class][..], &end_ms.to_be_bytes(), &job.sluid.to_be_bytes(), &attempt.to_be_bytes()].concat();
+    let key = [&history_key_prefix(&job)[..], &attempt.to_be_bytes()].concat();
     let entry = |key| Row { table: Table::HistoryIndex, key, value: Some(Vec::new()) };
     let mut rows: Vec<Row> = index_keys(&job, &key).into_iter().map(entry).collect();
     rows.push(Row { table: Table::History, key, value: Some(job.encode_to_vec()) });
     rows
+}
+
+/// The key of this run in the history, without the number of its attempt.
+pub fn history_key_prefix(job: &JobRow) -> Vec<u8> {
+    let class = lifetime_class(job.end_ms.saturating_sub(job.submit_ms));
+    [&[class][..], &job.end_ms.to_be_bytes(), &job.sluid.to_be_bytes()].concat()
 }
 
 fn lifetime_class(life_ms: u64) -> u8 {
@@ -183,8 +187,8 @@ fn longest_life_ms(class: u8) -> u64 {
     if class == LAST_CLASS { u64::MAX } else { 1_000 << (2 * class) }
 }
 
-/// The index entries of this job.
-fn filters(job: &JobRow) -> impl Iterator<Item = HistoryFilter<'_>> {
+/// The filters whose index leads to this run.
+pub fn index_filters(job: &JobRow) -> impl Iterator<Item = HistoryFilter<'_>> {
     let array = Some(job.array_job_id.max(job.het_job_id)).filter(|id| *id != 0 && *id != job.job_id);
     let of_spec = job
         .spec

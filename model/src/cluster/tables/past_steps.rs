@@ -4,6 +4,7 @@
 //! writes a few of them to the history, so that no command has to handle all steps of a job.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use muster_proto::durable::{StepProgress, StepRecord};
@@ -98,6 +99,13 @@ impl PastSteps {
         let moved = self.moved.iter().filter(move |(key, _)| (key.sluid, key.attempt) == (sluid, attempt));
         let left = self.aside.get(&(sluid, attempt)).into_iter().flat_map(|steps| steps.all());
         left.chain(moved.map(|(_, step)| step))
+    }
+
+    /// The lowest and the highest SLUID for which [`PastSteps::of_attempt`] may have steps.
+    pub fn sluids(&self) -> Option<RangeInclusive<u64>> {
+        let aside = [self.aside.first_key_value(), self.aside.last_key_value()].into_iter().flatten();
+        let sluids = aside.map(|((sluid, _), _)| *sluid).chain(self.moved.iter().map(|(key, _)| key.sluid));
+        Some(sluids.clone().min()?..=sluids.max()?)
     }
 
     /// All steps that are not in the history yet, by job and attempt.

@@ -1,9 +1,10 @@
 //! `modify job`: comments, the derived exit code and the workload key of jobs that have ended.
 //! Those that have not ended take only comments.
 
+use bytes::Bytes;
 use muster_dialect::jobid::JobSpec;
 use muster_fields::accounts::{Key, Selection};
-use muster_fields::records::{Job, Submission, keep_newest_of_each_id};
+use muster_fields::records::{Job, RunId, RunSink, Submission, keep_newest_of_each_id};
 use muster_fields::request::target;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob, job_amendment::Field};
@@ -92,12 +93,25 @@ fn jobs(session: &Session, conditions: &Selection) -> Result<Vec<Job>, Stop> {
         users: uids(conditions)?,
         start_ms: given_ms(conditions, Key::Start)?.unwrap_or(default_ms),
         end_ms: given_ms(conditions, Key::End)?.unwrap_or(0),
+        without_steps: true,
         ..ListHistory::default()
     };
     let reach = session.reach()?;
-    let list = block_on(reach.client.history(question))?;
+    let pages = block_on(reach.client.read_history(question, &reach.cluster, AllJobs::default()))?;
+    let mut jobs = pages.sink.0;
+    jobs.retain(|job| !pages.later_runs.hide(RunId::of(&job.row)));
+    jobs.sort_by_key(|job| (job.row.submit_ms, job.row.job_id, job.row.array_task));
     let is_meant = |job: &Job| {
         conditions.takes(Key::Clusters, &reach.cluster) && conditions.takes(Key::Wckeys, &job.spec.policy.wckey)
     };
-    Ok(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter().filter(is_meant).collect())
+    Ok(jobs.into_iter().filter(is_meant).collect())
+}
+
+#[derive(Default)]
+struct AllJobs(Vec<Job>);
+
+impl RunSink for AllJobs {
+    fn add(&mut self, job: Job, _: Bytes) {
+        self.0.push(job);
+    }
 }

@@ -1,0 +1,43 @@
+//! Reads a listing of the history page by page, as a command does.
+
+use muster_dialect::errno;
+use muster_fields::Problem;
+use muster_fields::records::{HistoryPages, PageError, RunSink, next_page};
+use muster_proto::wire::ListHistory;
+use muster_proto::wire::request::Body;
+
+use super::call::{RestCall, unexpected};
+
+pub(super) const FAILED: &str = "Unable to query jobs";
+
+impl RestCall {
+    /// Passes all runs to `sink`. `first` asks for the first page. `check` may end the listing after each page.
+    pub(super) async fn read_history<S: RunSink + Send + 'static>(
+        &self,
+        first: ListHistory,
+        sink: S,
+        mut check: impl FnMut(&HistoryPages<S>) -> Result<(), Problem> + Send,
+    ) -> Result<HistoryPages<S>, Problem> {
+        let mut pages = HistoryPages::new(sink);
+        let mut next = Some(first);
+        while let Some(question) = next {
+            if self.client_waits.strong_count() == 0 {
+                return Err(Problem::new(errno::SLURMCTLD_COMMUNICATIONS_SEND_ERROR, FAILED, "the client has gone"));
+            }
+            let page = self.ask_for_jobs(Body::ListHistory(question.clone()), FAILED).await?;
+            next = next_page(&question, &page).map_err(problem)?;
+            pages = self.in_background(move || pages.read(&page).map(|()| pages)).await?.map_err(problem)?;
+            check(&pages)?;
+        }
+        Ok(pages)
+    }
+}
+
+fn problem(error: PageError) -> Problem {
+    match error {
+        PageError::Damaged => unexpected(),
+        PageError::OlderController => {
+            Problem::new(errno::SLURMCTLD_COMMUNICATIONS_CONNECTION_ERROR, FAILED, error.to_string())
+        }
+    }
+}

@@ -1,0 +1,176 @@
+//! Excludes a stored run by a few of its fields, without decoding it. That takes a tenth of the time, and a question for one
+//! name, node or state has to look at every run of its period.
+//!
+//! It only saves work: the filters decide about each run that it lets pass. So in any doubt it lets a run pass.
+
+use std::collections::BTreeSet;
+
+use muster_dialect::hostlist;
+use muster_dialect::state::StateFilter;
+use muster_fields::records::{RunFilter, RunState};
+use muster_proto::wire::ListHistory;
+use prost::encoding::decode_varint;
+
+use crate::views::allocation::Nodes;
+
+/// Numbers of fields in `JobRow`.
+const SLUID: u64 = 1;
+const SPEC: u64 = 3;
+const STATE: u64 = 14;
+const RESTARTS: u64 = 15;
+const ATTEMPTS: u64 = 16;
+const IMPORTED: u64 = 480;
+/// In `JobSpec`.
+const NAME: u64 = 8;
+/// In `Attempt`.
+const ALLOCATION: u64 = 2;
+const NODE_NAMES: u64 = 10_000;
+/// In `Allocation`, `NodeAllocation` and `ImportedResources`.
+const ALLOCATED_NODES: u64 = 2;
+const NODE_INDEX: u64 = 1;
+const IMPORTED_NODES: u64 = 1;
+
+/// An empty set excludes nothing.
+#[derive(Default)]
+pub(super) struct Preview {
+    sluids: BTreeSet<u64>,
+    names: BTreeSet<Vec<u8>>,
+    states: BTreeSet<u64>,
+    node_names: BTreeSet<String>,
+    /// Those of `node_names`.
+    node_indices: BTreeSet<u64>,
+}
+
+/// The value of a field in an encoded message.
+#[derive(Clone, Copy)]
+enum Value<'a> {
+    Number(u64),
+    Bytes(&'a [u8]),
+}
+
+/// The row does not have the form that this module expects.
+struct Unreadable;
+
+impl Preview {
+    pub(super) fn new(request: &ListHistory, filter: Option<&RunFilter>, nodes: &Nodes) -> Self {
+        let mut preview =
+            Self { names: request.names.iter().map(|name| name.clone().into()).collect(), ..Self::default() };
+        if request.targets.iter().all(|target| target.sluid != 0) {
+            preview.sluids = request.targets.iter().map(|target| target.sluid).collect();
+        }
+        let Some(filter) = filter else { return preview };
+        preview.states = filter.states.iter().map(final_state_code).collect::<Option<_>>().unwrap_or_default();
+        preview.node_names = filter.of_job.nodes.iter().cloned().collect();
+        let named = nodes.iter().filter(|(_, node)| preview.node_names.contains(node.name()));
+        preview.node_indices = named.map(|(index, _)| u64::from(*index)).collect();
+        preview
+    }
+
+    /// Whether this encoded `JobRow` has to be decoded.
+    pub(super) fn passes(&self, row: &[u8]) -> bool {
+        let excludes_nothing =
+            self.sluids.is_empty() && self.names.is_empty() && self.states.is_empty() && self.node_names.is_empty();
+        excludes_nothing || self.may_match(row).unwrap_or(true)
+    }
+
+    fn may_match(&self, mut row: &[u8]) -> Result<bool, Unreadable> {
+        let (mut sluid, mut state) = (0, 0);
+        let (mut spec, mut attempt, mut imported) = (None, None, None);
+        while let Some(field) = next_field(&mut row)? {
+            match field {
+                // It may hide the earlier runs of its job, although it is not listed itself.
+                (RESTARTS, _) => return Ok(true),
+                (SLUID, Value::Number(number)) => sluid = number,
+                (STATE, Value::Number(number)) => state = number,
+                (SPEC, Value::Bytes(bytes)) => spec = Some(bytes),
+                (ATTEMPTS, Value::Bytes(bytes)) => attempt = Some(bytes),
+                (IMPORTED, Value::Bytes(bytes)) => imported = Some(bytes),
+                _ => {}
+            }
+        }
+        let spec = spec.ok_or(Unreadable)?;
+        Ok((self.sluids.is_empty() || self.sluids.contains(&sluid))
+            && (self.states.is_empty() || self.states.contains(&state))
+            && (self.names.is_empty() || self.names.contains(bytes_of(spec, NAME)?))
+            && (self.node_names.is_empty() || self.may_have_node(attempt.unwrap_or_default(), imported)?))
+    }
+
+    fn may_have_node(&self, attempt: &[u8], imported: Option<&[u8]>) -> Result<bool, Unreadable> {
+        if let Some(imported) = imported {
+            let list = str::from_utf8(bytes_of(imported, IMPORTED_NODES)?).map_err(|_| Unreadable)?;
+            if list.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte)) {
+                return Ok(self.node_names.contains(list));
+            }
+            return Ok(hostlist::parse(list).map_err(|_| Unreadable)?.iter().any(|it| self.node_names.contains(it)));
+        }
+        // The names of nodes that may have been deleted stand in the row.
+        if !bytes_of(attempt, NODE_NAMES)?.is_empty() {
+            return Ok(true);
+        }
+        let mut allocation = bytes_of(attempt, ALLOCATION)?;
+        while let Some(field) = next_field(&mut allocation)? {
+            if let (ALLOCATED_NODES, Value::Bytes(share)) = field
+                && self.node_indices.contains(&number_of(share, NODE_INDEX)?)
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}
+
+/// `None`: more than the stored state decides whether a run was in this one.
+fn final_state_code(state: &RunState) -> Option<u64> {
+    match state {
+        RunState::Of(StateFilter::Base(base)) if base.is_finished() => Some(base.code().into()),
+        RunState::Of(_) | RunState::Requeued => None,
+    }
+}
+
+fn bytes_of(message: &[u8], number: u64) -> Result<&[u8], Unreadable> {
+    match find(message, number)? {
+        None => Ok(&[]),
+        Some(Value::Bytes(bytes)) => Ok(bytes),
+        Some(Value::Number(_)) => Err(Unreadable),
+    }
+}
+
+fn number_of(message: &[u8], number: u64) -> Result<u64, Unreadable> {
+    match find(message, number)? {
+        None => Ok(0),
+        Some(Value::Number(value)) => Ok(value),
+        Some(Value::Bytes(_)) => Err(Unreadable),
+    }
+}
+
+fn find(mut message: &[u8], number: u64) -> Result<Option<Value<'_>>, Unreadable> {
+    while let Some((found, value)) = next_field(&mut message)? {
+        if found == number {
+            return Ok(Some(value));
+        }
+    }
+    Ok(None)
+}
+
+/// Takes the first field off `message`, as protobuf's "Encoding" describes it.
+#[inline]
+fn next_field<'a>(message: &mut &'a [u8]) -> Result<Option<(u64, Value<'a>)>, Unreadable> {
+    if message.is_empty() {
+        return Ok(None);
+    }
+    let key = varint(message)?;
+    let length = match key & 7 {
+        0 => return Ok(Some((key >> 3, Value::Number(varint(message)?)))),
+        1 => 8,
+        2 => varint(message)?,
+        5 => 4,
+        _ => return Err(Unreadable),
+    };
+    let bytes = message.split_off(..length as usize).ok_or(Unreadable)?;
+    Ok(Some((key >> 3, Value::Bytes(bytes))))
+}
+
+#[inline]
+fn varint(bytes: &mut &[u8]) -> Result<u64, Unreadable> {
+    decode_varint(bytes).map_err(|_| Unreadable)
+}

@@ -1,0 +1,207 @@
+//! Decides which records are rows of a page, and encodes them with their steps.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use muster_fields::records::{self, RunFilter, period_ms};
+use muster_model::cluster::{Job, Table, history_key_prefix};
+use muster_proto::durable::{JobRow, StepRecord};
+use muster_proto::wire::{JobInfo, LaterRun, ListHistory};
+
+use super::amendments::Amendments;
+use super::past_steps::PastSteps;
+use super::wanted::is_wanted;
+use crate::context::ReplicaContext;
+use crate::listing::ListedRow;
+use crate::purge::Disk;
+use crate::request::{Refusal, Visibility, decode_row};
+use crate::views::context::DisplayContext;
+use crate::views::imported::{with_imported, with_imported_step};
+use crate::views::job::info;
+use crate::views::step::with_resources;
+use crate::views::withheld::step_record;
+
+/// A page ends with the run that reaches this size: about 3,000 jobs without their steps. A request costs little beside that.
+const PAGE_BYTES_MAX: usize = 2 << 20;
+/// Marks of requeued jobs in one page, for a question that lists few of them.
+const LATER_RUNS_MAX: usize = 50_000;
+
+/// The field `jobs` of a `JobList`.
+pub(crate) struct EncodedRows(pub(super) Vec<u8>);
+
+/// The rows of a page so far.
+pub(super) struct PageRows<'a> {
+    member: &'a ReplicaContext,
+    context: &'a DisplayContext,
+    visibility: &'a Visibility,
+    request: &'a ListHistory,
+    filter: Option<RunFilter>,
+    lists_queue: bool,
+    keeps_steps: bool,
+    encoded: Vec<u8>,
+    count: u32,
+    later_runs: Vec<LaterRun>,
+}
+
+/// What a few hundred records need of the state, so that it is read once for all of them.
+pub(super) struct Batch<'a> {
+    /// The records of the same jobs in the queue.
+    queued: BTreeMap<u64, Arc<Job>>,
+    steps: PastSteps<'a>,
+    amendments: Amendments<'a>,
+}
+
+impl<'a> PageRows<'a> {
+    pub(super) fn new(
+        member: &'a ReplicaContext,
+        context: &'a DisplayContext,
+        visibility: &'a Visibility,
+        request: &'a ListHistory,
+    ) -> Self {
+        let enforced = member.local.read(|cluster| cluster.enforced());
+        Self {
+            member,
+            context,
+            visibility,
+            request,
+            filter: request.conditions.clone().map(|conditions| RunFilter::of(*conditions)),
+            lists_queue: request.in_detail || !enforced.no_jobs,
+            keeps_steps: !enforced.no_steps,
+            encoded: Vec::new(),
+            count: 0,
+            later_runs: Vec::new(),
+        }
+    }
+
+    pub(super) fn filter(&self) -> Option<&RunFilter> {
+        self.filter.as_ref()
+    }
+
+    pub(super) fn lists_queue(&self) -> bool {
+        self.lists_queue
+    }
+
+    pub(super) fn count(&self) -> u32 {
+        self.count
+    }
+
+    pub(super) fn is_full(&self) -> bool {
+        let has_all_rows = self.request.page.is_some() && (1..=self.count).contains(&self.request.max_rows);
+        has_all_rows || self.encoded.len() >= PAGE_BYTES_MAX || self.later_runs.len() >= LATER_RUNS_MAX
+    }
+
+    pub(super) fn finish(self) -> (EncodedRows, Vec<LaterRun>) {
+        (EncodedRows(self.encoded), self.later_runs)
+    }
+
+    pub(super) fn begin_batch<'j>(&self, jobs: impl Iterator<Item = &'j Job>) -> Result<Batch<'a>, Refusal> {
+        let sluids: Vec<u64> = jobs.map(Job::sluid).collect();
+        let wants_steps = !self.request.without_steps && !sluids.is_empty();
+        let (queued, with_steps_in_memory) = self.member.local.read(|cluster| {
+            let queued = sluids.iter().filter_map(|sluid| Some((*sluid, cluster.jobs.get(*sluid)?.clone()))).collect();
+            (queued, if wants_steps { cluster.past_steps.sluids() } else { None })
+        });
+        Ok(Batch {
+            queued,
+            steps: PastSteps::new(self.member, with_steps_in_memory),
+            amendments: Amendments::of(Disk(self.member), span(&sluids))?,
+        })
+    }
+
+    /// A record of the queue.
+    pub(super) fn add_queued(&mut self, job: &Job, batch: &Batch<'_>) -> Result<(), Refusal> {
+        if !self.is_wanted(job) {
+            return Ok(());
+        }
+        let mut job = job.clone();
+        job.row.association = self.association(&job)?;
+        self.add(job, batch)
+    }
+
+    /// A row of the history.
+    pub(super) fn add_past(&mut self, job: Job, batch: &Batch<'_>) -> Result<(), Refusal> {
+        let queued = batch.queued.get(&job.sluid());
+        // The pages of the queue have had this run with its newest steps, unless it began after them.
+        let is_listed_from_queue = |it: &Arc<Job>| it.run() == job.run() && self.is_wanted(&it.clone().into_listed());
+        if self.lists_queue && queued.is_some_and(is_listed_from_queue) {
+            return Ok(());
+        }
+        // The record of a cancelled array had other tasks before its requeue, so a filter may take only its earlier run.
+        if !self.is_wanted(&job) {
+            if job.row.array_sluid == job.sluid() && self.visibility.shows(&job) {
+                self.note_later_run(&job, true);
+            }
+            return Ok(());
+        }
+        if job.is_array() && !self.request.duplicates && queued.is_some_and(|it| it.run() > job.run()) {
+            return Ok(());
+        }
+        self.add(job, batch)
+    }
+
+    fn is_wanted(&self, job: &Job) -> bool {
+        is_wanted(self.request, job) && self.visibility.shows(job)
+    }
+
+    fn note_later_run(&mut self, job: &Job, hides_only_arrays: bool) {
+        if job.row.restarts != 0 && !self.request.duplicates {
+            self.later_runs.push(LaterRun { sluid: job.sluid(), restarts: job.row.restarts, hides_only_arrays });
+        }
+    }
+
+    /// The association may have been deleted since the run ended.
+    fn association(&self, job: &Job) -> Result<u32, Refusal> {
+        if job.row.end_ms != 0 {
+            let stored = Disk(self.member).rows_of(Table::History, &history_key_prefix(&job.row), 1)?;
+            if let Some((key, value)) = stored.first() {
+                return Ok(decode_row::<JobRow>(Table::History, key, value)?.association);
+            }
+        }
+        Ok(job.association(&self.context.accounting))
+    }
+
+    fn add(&mut self, job: Job, batch: &Batch<'_>) -> Result<(), Refusal> {
+        self.note_later_run(&job, false);
+        let amended = batch.amendments.amended(&job)?;
+        let shown = amended.as_ref().unwrap_or(&job);
+        let Some(mut info) = self.if_taken(with_imported(info(self.context, shown))) else { return Ok(()) };
+        let steps = self.steps(&job, batch)?.into_iter();
+        info.steps =
+            steps.map(|step| with_imported_step(with_resources(self.context, shown, step_record(step)))).collect();
+        let attempt = info.row.as_mut().and_then(|row| row.attempts.last_mut());
+        if self.request.in_detail
+            && let Some((attempt, stored)) = attempt.zip(job.newest_attempt())
+        {
+            attempt.profile.clone_from(&stored.profile);
+        }
+        info.add_to(&mut self.encoded);
+        self.count += 1;
+        Ok(())
+    }
+
+    fn if_taken(&self, info: JobInfo) -> Option<JobInfo> {
+        let Some(filter) = &self.filter else { return Some(info) };
+        let job = records::Job::new(info, self.context.now_ms, &Arc::default());
+        let is_taken = filter.takes(&job, &period_ms(self.request.start_ms, self.request.end_ms));
+        if is_taken { Some(job.into_info()) } else { None }
+    }
+
+    fn steps(&self, job: &Job, batch: &Batch<'_>) -> Result<Vec<StepRecord>, Refusal> {
+        if self.request.without_steps {
+            return Ok(Vec::new());
+        }
+        let living = if self.keeps_steps { job.step_records() } else { Vec::new() };
+        if living.is_empty() { batch.steps.of_run(job) } else { batch.steps.with_older(job, living) }
+    }
+}
+
+impl ListedRow for EncodedRows {
+    fn add_to(&self, bytes: &mut Vec<u8>) {
+        bytes.extend_from_slice(&self.0);
+    }
+}
+
+fn span(sluids: &[u64]) -> Option<RangeInclusive<u64>> {
+    Some(*sluids.iter().min()?..=*sluids.iter().max()?)
+}

@@ -1,0 +1,144 @@
+//! Reads the answer to `ListHistory` page by page (docs/adr/0094).
+//!
+//! The queue comes first and the history after it, so a run that ends meanwhile is in at least one of them. This module
+//! passes each run on once. What it keeps for that grows with the queue and with the requeued jobs, and not with all runs.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use bytes::Bytes;
+use muster_dialect::state::JobState;
+use muster_proto::durable::{JobRow, TaskRange};
+use muster_proto::wire::{HistoryPage, LaterRun, ListHistory};
+
+use super::job::Job;
+use super::packed::PackedJobs;
+
+/// The memory of one entry in a map of this module, with the unused part of its node.
+const ENTRY_BYTES: usize = 32;
+
+/// Takes the runs of a listing, in no particular order.
+pub trait RunSink {
+    /// `encoded` is the `JobInfo` of the job. It keeps its whole page in memory.
+    fn add(&mut self, job: Job, encoded: Bytes);
+}
+
+/// Why a listing cannot be completed.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub enum PageError {
+    #[error("a page of the listing cannot be decoded")]
+    Damaged,
+    #[error("a controller of an older version has taken over, and cannot continue the listing. Ask again")]
+    OlderController,
+}
+
+/// One run of a job.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct RunId {
+    pub sluid: u64,
+    pub restarts: u32,
+    /// The record stands for several tasks of an array.
+    is_array: bool,
+}
+
+/// The newest run of each requeued job. A sink that has not asked for `duplicates` drops the runs before these.
+#[derive(Default)]
+pub struct LaterRuns {
+    /// Restarts by SLUID.
+    wanted: BTreeMap<u64, u32>,
+    /// See `LaterRun.hides_only_arrays`.
+    of_arrays: BTreeMap<u64, u32>,
+}
+
+/// See the module.
+pub struct HistoryPages<S> {
+    pub sink: S,
+    pub later_runs: LaterRuns,
+    /// SLUIDs and restarts.
+    from_queue: BTreeSet<(u64, u32)>,
+    /// The tasks that were listed as a part of their array, by its SLUID. They may get records of their own meanwhile.
+    waiting_tasks: BTreeMap<u64, Vec<TaskRange>>,
+}
+
+/// The request for the first page.
+pub fn first_page(question: ListHistory) -> ListHistory {
+    ListHistory { packed: true, page: Some(HistoryPage::default()), ..question }
+}
+
+/// The request for the page after `answer`. `None`: the listing is complete.
+pub fn next_page(asked: &ListHistory, answer: &PackedJobs) -> Result<Option<ListHistory>, PageError> {
+    let has_begun = asked.page.as_ref().is_some_and(|page| page.after_sluid != 0 || page.is_past_queue);
+    match &answer.page_end {
+        Some(end) => Ok(end.next.clone().map(|next| ListHistory { page: Some(next), ..asked.clone() })),
+        None if has_begun => Err(PageError::OlderController),
+        // An older controller has sent all runs at once.
+        None => Ok(None),
+    }
+}
+
+impl<S: RunSink> HistoryPages<S> {
+    pub fn new(sink: S) -> Self {
+        Self { sink, later_runs: LaterRuns::default(), from_queue: BTreeSet::new(), waiting_tasks: BTreeMap::new() }
+    }
+
+    /// Takes the next page.
+    pub fn read(&mut self, page: &PackedJobs) -> Result<(), PageError> {
+        let queue_rows = page.page_end.as_ref().map_or(0, |end| end.queue_rows as usize);
+        for at in 0..page.len() {
+            let (job, encoded) = page.whole_job(at).map_err(|_| PageError::Damaged)?;
+            if self.was_listed(&job.row) {
+                continue;
+            }
+            if at < queue_rows {
+                self.note_queued(&job.row);
+            }
+            self.sink.add(job, encoded);
+        }
+        for later in page.page_end.iter().flat_map(|end| &end.later_runs) {
+            self.later_runs.add(later);
+        }
+        Ok(())
+    }
+
+    /// The memory that it takes beside its sink.
+    pub fn bytes(&self) -> usize {
+        let later_runs = self.later_runs.wanted.len() + self.later_runs.of_arrays.len();
+        (later_runs + self.from_queue.len() + 4 * self.waiting_tasks.len()) * ENTRY_BYTES
+    }
+
+    fn was_listed(&self, row: &JobRow) -> bool {
+        if let Some(task) = row.array_task
+            && let Some(ranges) = self.waiting_tasks.get(&row.array_sluid)
+            && ranges.iter().any(|range| range.has(task))
+        {
+            return true;
+        }
+        self.from_queue.contains(&(row.sluid, row.restarts))
+    }
+
+    fn note_queued(&mut self, row: &JobRow) {
+        self.from_queue.insert((row.sluid, row.restarts));
+        if row.state == JobState::Pending.code() && !row.pending_tasks.is_empty() {
+            self.waiting_tasks.insert(row.sluid, row.pending_tasks.clone());
+        }
+    }
+}
+
+impl RunId {
+    pub fn of(row: &JobRow) -> Self {
+        Self { sluid: row.sluid, restarts: row.restarts, is_array: row.array_job_id != 0 && row.array_task.is_none() }
+    }
+}
+
+impl LaterRuns {
+    /// Whether the job of this run has a later one.
+    pub fn hide(&self, run: RunId) -> bool {
+        let has_later = |runs: &BTreeMap<u64, u32>| runs.get(&run.sluid).is_some_and(|later| *later > run.restarts);
+        has_later(&self.wanted) || (run.is_array && has_later(&self.of_arrays))
+    }
+
+    fn add(&mut self, later: &LaterRun) {
+        let runs = if later.hides_only_arrays { &mut self.of_arrays } else { &mut self.wanted };
+        let restarts = runs.entry(later.sluid).or_default();
+        *restarts = later.restarts.max(*restarts);
+    }
+}
