@@ -14,6 +14,8 @@ use super::measured::{is_cpu_time_complete, used_mem_bytes};
 use crate::records::{Job, RunSink};
 
 const ROOT: &str = "root";
+/// A question names at most so many accounts. With more, it asks for the jobs of all, and the others are left out here.
+const ASKED_ACCOUNTS_MAX: usize = 1_000;
 const MS_IN_HOUR: f64 = 3_600_000.0;
 
 /// The runs that have ended in a period. The most idle GPU hours come first, and then the most idle CPU hours.
@@ -77,8 +79,9 @@ impl WasteSums {
 
     /// The question whose answer it takes.
     pub fn question(&self) -> ListHistory {
+        let accounts = self.tree.with_sub_accounts(&self.named);
         ListHistory {
-            accounts: self.tree.with_sub_accounts(&self.named),
+            accounts: if accounts.len() > ASKED_ACCOUNTS_MAX { Vec::new() } else { accounts },
             start_ms: self.period_ms.start,
             end_ms: self.period_ms.end,
             duplicates: true,
@@ -101,6 +104,9 @@ impl WasteSums {
 impl RunSink for WasteSums {
     fn add(&mut self, job: Job, _: Bytes) {
         if !job.is_placed() || job.row.end_ms == 0 || !self.period_ms.contains(&job.row.end_ms) {
+            return;
+        }
+        if !self.named.is_empty() && !self.tree.is_within(&job.spec.policy.account, &self.named) {
             return;
         }
         self.users.entry(job.spec.identity.user_name.clone()).or_default().add(&job);
@@ -184,14 +190,24 @@ mod tests {
     }
 
     #[test]
+    fn an_account_may_have_any_number_of_sub_accounts() {
+        let place = |number| AccountPlace { name: format!("project{number}"), parent: "faculty".to_owned() };
+        let tree = AccountTree::of(&Vec::from_iter((0..20_000).map(place)));
+        let mut sums = WasteSums::new(tree, vec!["faculty".to_owned()], 0..u64::MAX);
+        assert_eq!(sums.question().accounts, [""; 0]);
+        for account in ["project7", "other"] {
+            sums.add(ended(JobState::Completed, |job| job.spec.policy.account = account.to_owned()), Bytes::new());
+        }
+        assert_eq!(sums.finish().users[0].runs, 1);
+    }
+
+    #[test]
     fn an_account_includes_its_sub_accounts() {
         let place = |(name, parent): (&str, &str)| AccountPlace { name: name.to_owned(), parent: parent.to_owned() };
         let places = [("root", ""), ("bio", "root"), ("physics", "root"), ("lattice", "physics"), ("qcd", "lattice")];
         let runs = |named: &[String]| {
             let tree = AccountTree::of(&places.map(place));
-            let selected = tree.with_sub_accounts(named);
             let accounts = ["bio", "deleted", "physics", "qcd"].map(String::from).into_iter();
-            let accounts = accounts.filter(|it| selected.is_empty() || selected.contains(it));
             let jobs = accounts.map(|it| ended(JobState::Completed, |job| job.spec.policy.account.clone_from(&it)));
             let rows = waste(jobs, tree, named).accounts;
             rows.iter().map(|it| format!("{} {}", it.name, it.runs)).collect::<Vec<_>>()
