@@ -43,6 +43,11 @@ impl Disk<'_> {
         self.0.local.replica.row(table, key).map_err(failed)
     }
 
+    /// The rows with these keys, which must be in ascending order.
+    pub(crate) fn rows_with_keys(self, table: Table, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, Refusal> {
+        self.0.local.replica.rows_with_keys(table, keys).map_err(failed)
+    }
+
     /// At most `limit` rows with keys `from..to`.
     pub(crate) fn rows(self, table: Table, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<KeyAndValue>, Refusal> {
         self.0.local.replica.rows(table, from, Some(to), limit).map_err(failed)

@@ -11,7 +11,8 @@ pub(super) fn with_imported(mut info: JobInfo) -> JobInfo {
     let Some(resources) = info.row.as_mut().and_then(|row| row.imported.take()) else { return info };
     let ImportedResources { nodes, allocated, requested } = *resources;
     let requested = amounts(requested);
-    let shown = if allocated.is_empty() { requested.clone() } else { amounts(allocated) };
+    let shown =
+        if allocated.is_empty() || allocated == requested.tres { requested.clone() } else { amounts(allocated) };
     let RequestedTres { nodes: num_nodes, cpus: num_cpus, mem_mib, tres } = shown;
     JobInfo { nodes, num_nodes, num_cpus, mem_mib, tres, requested: Some(requested), ..info }
 }

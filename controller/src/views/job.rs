@@ -3,6 +3,7 @@
 use muster_dialect::tres::{TresList, TresName};
 use muster_fields::records;
 use muster_model::cluster::Job;
+use muster_model::resources::Tres;
 use muster_proto::durable::{Attempt, JobKind, JobRow, JobSpec, Request, RequestValues, RunValues, SelectUnit};
 use muster_proto::wire::{JobInfo, RequestedTres};
 
@@ -22,11 +23,8 @@ pub(crate) fn record(member: &ReplicaContext, job: &Job, cluster_name: &str) -> 
 pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
     let (attempt, request) = (job.shown_attempt(), job.request());
     let (values, allocated) = (run_values::request(context, job), job.allocated_tres());
-    let requested = requested(&values);
-    let (tres, billing) = match &allocated {
-        Some(tres) => (tres.list(&run_values::tracked(context, job)).to_string(), tres.billing),
-        None => (requested.tres.clone(), values.billing),
-    };
+    let billing = allocated.as_ref().map_or(values.billing, |tres| tres.billing);
+    let (requested, tres) = resources(context, job, &values, allocated.as_ref());
     JobInfo {
         row: Some(JobRow { spec: Some(Box::new(spec_with(job, &values))), ..row(context, job) }),
         tres,
@@ -46,6 +44,24 @@ pub(super) fn info(context: &DisplayContext, job: &Job) -> JobInfo {
         preempt_eligible_ms: context.preempt_eligible_ms(job),
         ..derived(context, job, &values, allocated.as_ref())
     }
+}
+
+/// What the job has requested, and the list of what it has. An imported job gets both from [`super::imported`].
+fn resources(
+    context: &DisplayContext,
+    job: &Job,
+    values: &RequestValues,
+    allocated: Option<&Tres>,
+) -> (RequestedTres, String) {
+    if job.row.imported.is_some() {
+        return Default::default();
+    }
+    let requested = requested(values);
+    let tres = match allocated {
+        Some(tres) => tres.list(&run_values::tracked(context, job)).to_string(),
+        None => requested.tres.clone(),
+    };
+    (requested, tres)
 }
 
 fn requested(values: &RequestValues) -> RequestedTres {

@@ -34,7 +34,7 @@ pub enum TresName {
 }
 
 impl TresName {
-    const FIXED: [(TresName, &'static str); 8] = [
+    const FIXED: &[(TresName, &str)] = &[
         (TresName::Cpu, "cpu"),
         (TresName::Mem, "mem"),
         (TresName::Energy, "energy"),
@@ -47,14 +47,14 @@ impl TresName {
 
     /// The resources that every site tracks, in the order of `scontrol show config`.
     pub fn built_in() -> impl Iterator<Item = Self> {
-        Self::FIXED.into_iter().map(|(name, _)| name)
+        Self::FIXED.iter().map(|(name, _)| name.clone())
     }
 
     /// `GRES/gpu:a100` is `gres/gpu:a100`; names and types of GRES and licenses keep their case.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        if let Some((name, _)) = Self::FIXED.into_iter().find(|(_, word)| word.eq_ignore_ascii_case(text)) {
-            return Some(name);
+        if let Some((name, _)) = Self::FIXED.iter().find(|(_, word)| word.eq_ignore_ascii_case(text)) {
+            return Some(name.clone());
         }
         let word = |w: &str| (!w.is_empty() && w.len() <= NAME_BYTES_MAX).then(|| w.to_owned());
         match text.split_once('/')? {
@@ -138,19 +138,15 @@ fn parse_mib(amount: &str) -> Option<u64> {
     Some(memory::parse_mib(&format!("{whole}{rest}")).ok()? / scale)
 }
 
-fn print_item(name: &TresName, amount: u64) -> String {
-    match name {
-        TresName::Mem | TresName::Vmem => format!("{name}={}", memory::print_mib(amount)),
-        _ => format!("{name}={amount}"),
-    }
-}
-
 /// scontrol's order: `cpu=1,mem=100M,node=1,billing=1,gres/gpu=2`.
 impl fmt::Display for TresList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (i, (name, amount)) in self.0.iter().enumerate() {
-            let comma = if i == 0 { "" } else { "," };
-            write!(f, "{comma}{}", print_item(name, *amount))?;
+            f.write_str(if i == 0 { "" } else { "," })?;
+            match name {
+                TresName::Mem | TresName::Vmem => write!(f, "{name}={}", memory::print_mib(*amount))?,
+                _ => write!(f, "{name}={amount}")?,
+            }
         }
         Ok(())
     }

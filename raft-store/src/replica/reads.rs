@@ -81,6 +81,11 @@ impl Replica {
         })
     }
 
+    /// The rows with these keys, which must be in ascending order.
+    pub fn rows_with_keys(&self, table: Table, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, ReadError> {
+        self.read_rows(|rows| rows.get_many(table, keys))
+    }
+
     /// One row.
     pub fn row(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, ReadError> {
         self.read_rows(|rows| rows.get(table, key))

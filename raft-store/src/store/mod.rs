@@ -103,6 +103,10 @@ pub(crate) trait RowFiles: Send + Sync {
     fn fill(&self, rows: &[Row]) -> io::Result<()>;
     /// Reads one row.
     fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
+    /// Reads the rows with these keys, which are in ascending order.
+    fn get_many(&self, table: Table, keys: &[&[u8]]) -> io::Result<Vec<Option<Vec<u8>>>> {
+        keys.iter().map(|key| self.get(table, key)).collect()
+    }
     /// Reads rows `from..to` in the order of their keys, at most `limit`.
     fn range(&self, table: Table, from: &[u8], to: Option<&[u8]>, limit: usize) -> io::Result<Vec<KeyAndValue>>;
     /// Shows `visit` the rows `from..to` in the order of their keys, until it breaks. No row is copied.

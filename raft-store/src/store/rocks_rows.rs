@@ -24,6 +24,8 @@ use crate::errors::OpenError;
 
 const APPLIED: &[u8] = b"applied";
 const INFO_LOGS_KEPT: usize = 4;
+/// A seek costs about as much as so many steps to the next row.
+const STEPS_BEFORE_SEEK: usize = 12;
 
 type Snapshot<'a> = SnapshotWithThreadMode<'a, Database>;
 type DBRawIterator<'a> = DBRawIteratorWithThreadMode<'a, Database>;
@@ -187,6 +189,28 @@ fn collect(
     Ok(found)
 }
 
+/// A long scan reads each block once, and would push all others out of the cache.
+fn scan_options(to: &[u8]) -> ReadOptions {
+    let mut options = ReadOptions::default();
+    options.set_iterate_upper_bound(to);
+    options.fill_cache(false);
+    options
+}
+
+/// Moves forward to the row with this key, and returns its value.
+fn move_to(rows: &mut DBRawIterator<'_>, key: &[u8]) -> Option<Vec<u8>> {
+    let mut steps = 0;
+    while rows.key()? < key {
+        if steps == STEPS_BEFORE_SEEK {
+            rows.seek(key);
+        } else {
+            rows.next();
+        }
+        steps += 1;
+    }
+    rows.item().filter(|(found, _)| *found == key).map(|(_, value)| value.to_vec())
+}
+
 impl RowFiles for RocksRows {
     fn write(&self, rows: &[Row], applied: &AppliedRecord) -> io::Result<()> {
         let db = self.db()?;
@@ -207,6 +231,19 @@ impl RowFiles for RocksRows {
         family(&db, table).map_or(Ok(None), |family| db.get_cf(&family, key).map_err(failure))
     }
 
+    /// One iterator is several times as fast as a lookup for each key, which has to search every level of the table.
+    fn get_many(&self, table: Table, keys: &[&[u8]]) -> io::Result<Vec<Option<Vec<u8>>>> {
+        let db = self.db()?;
+        let (Some(family), [first, .., last]) = (family(&db, table), keys) else {
+            return keys.iter().map(|key| self.get(table, key)).collect();
+        };
+        let mut rows = db.raw_iterator_cf_opt(&family, scan_options(&[last, &[0][..]].concat()));
+        rows.seek(first);
+        let values = keys.iter().map(|key| move_to(&mut rows, key)).collect();
+        rows.status().map_err(failure)?;
+        Ok(values)
+    }
+
     fn range(&self, table: Table, from: &[u8], to: Option<&[u8]>, limit: usize) -> io::Result<Vec<KeyAndValue>> {
         let db = self.db()?;
         let Some(family) = family(&db, table) else { return Ok(Vec::new()) };
@@ -223,11 +260,7 @@ impl RowFiles for RocksRows {
     fn visit(&self, table: Table, from: &[u8], to: &[u8], visit: &mut RowVisitor<'_>) -> io::Result<()> {
         let db = self.db()?;
         let Some(family) = family(&db, table) else { return Ok(()) };
-        let mut options = ReadOptions::default();
-        options.set_iterate_upper_bound(to);
-        // A long scan reads each block once, and would push all others out of the cache.
-        options.fill_cache(false);
-        let mut rows = db.raw_iterator_cf_opt(&family, options);
+        let mut rows = db.raw_iterator_cf_opt(&family, scan_options(to));
         rows.seek(from);
         while rows.item().is_some_and(|(key, value)| visit(key, value).is_continue()) {
             rows.next();

@@ -4,6 +4,7 @@
 //! question, except `whole`, which counts it.
 
 mod amendments;
+mod encoding;
 mod page;
 mod past_runs;
 mod past_steps;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use muster_model::cluster::{HistoryFilter, Job, KeyRange, Table, history_key, index_filters};
 use muster_proto::durable::JobRow;
 use muster_proto::wire::ListHistory;
-use muster_raft_store::FoundRows;
+use muster_raft_store::{FoundRows, KeyAndValue};
 
 use super::preview::Preview;
 use crate::purge::Disk;
@@ -19,8 +19,8 @@ use crate::state::PART_RECORDS;
 pub(super) trait StoredRuns {
     /// As [`muster_raft_store::Replica::find_rows`].
     fn find(&self, range: &KeyRange, limit: usize, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<FoundRows, Refusal>;
-    /// The run with this key.
-    fn run(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Refusal>;
+    /// The runs with these keys, which are in ascending order.
+    fn runs(&self, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, Refusal>;
 }
 
 /// Reads each run that a request may mean once, in the order of the keys. Other runs come too.
@@ -62,15 +62,9 @@ impl<'a> PastRuns<'a> {
         if let Some(from) = found.next {
             self.ranges.push((filter, KeyRange { from, ..range }));
         }
-        let mut runs = Vec::with_capacity(found.rows.len());
-        for (key, mut value) in found.rows {
-            if is_index {
-                // A purge may have taken the run since its index was read.
-                match stored.run(history_key(&key))? {
-                    Some(run) if preview.passes(&run) => value = run,
-                    _ => continue,
-                }
-            }
+        let rows = if is_index { indexed_runs(stored, found.rows, preview)? } else { found.rows };
+        let mut runs = Vec::with_capacity(rows.len());
+        for (key, value) in rows {
             let row: JobRow = decode_row(Table::History, history_key(&key), &value)?;
             // Several filters may lead to one run. It comes with the first of them.
             if index_filters(&row).any(|other| other < filter && self.filters.contains(&other)) {
@@ -88,9 +82,20 @@ impl StoredRuns for Disk<'_> {
         self.find_rows(range, limit, is_wanted)
     }
 
-    fn run(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
-        self.row(Table::History, key)
+    fn runs(&self, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, Refusal> {
+        self.rows_with_keys(Table::History, keys)
     }
+}
+
+/// Gives each key of one range of the index the value of its run. A purge may have taken the run since its index was read.
+fn indexed_runs(
+    stored: &impl StoredRuns,
+    index: Vec<KeyAndValue>,
+    preview: &Preview,
+) -> Result<Vec<KeyAndValue>, Refusal> {
+    let runs = stored.runs(&Vec::from_iter(index.iter().map(|(key, _)| history_key(key))))?;
+    let found = index.into_iter().zip(runs).filter_map(|((key, _), run)| Some((key, run?)));
+    Ok(found.filter(|(_, run)| preview.passes(run)).collect())
 }
 
 /// Filters of one kind that find all runs that the request means.
@@ -164,9 +169,10 @@ mod tests {
             Ok(FoundRows { rows: found, next: rows.next().map(|((_, key), _)| key.clone()) })
         }
 
-        fn run(&self, key: &[u8]) -> Result<Option<Vec<u8>>, Refusal> {
-            self.read.set(self.read.get() + 1);
-            Ok(self.rows.get(&(Table::History, key.to_vec())).cloned())
+        fn runs(&self, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, Refusal> {
+            assert!(keys.is_sorted());
+            self.read.set(self.read.get() + keys.len());
+            Ok(keys.iter().map(|key| self.rows.get(&(Table::History, key.to_vec())).cloned()).collect())
         }
     }
 

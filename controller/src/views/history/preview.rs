@@ -41,13 +41,6 @@ pub(super) struct Preview {
     node_indices: BTreeSet<u64>,
 }
 
-/// The value of a field in an encoded message.
-#[derive(Clone, Copy)]
-enum Value<'a> {
-    Number(u64),
-    Bytes(&'a [u8]),
-}
-
 /// The row does not have the form that this module expects.
 struct Unreadable;
 
@@ -74,25 +67,25 @@ impl Preview {
     }
 
     fn may_match(&self, mut row: &[u8]) -> Result<bool, Unreadable> {
-        let (mut sluid, mut state) = (0, 0);
-        let (mut spec, mut attempt, mut imported) = (None, None, None);
-        while let Some(field) = next_field(&mut row)? {
-            match field {
+        let (mut sluid, mut state, mut attempt) = (&[][..], &[][..], &[][..]);
+        let (mut spec, mut imported) = (None, None);
+        while !row.is_empty() {
+            match next_field(&mut row)? {
                 // It may hide the earlier runs of its job, although it is not listed itself.
                 (RESTARTS, _) => return Ok(true),
-                (SLUID, Value::Number(number)) => sluid = number,
-                (STATE, Value::Number(number)) => state = number,
-                (SPEC, Value::Bytes(bytes)) => spec = Some(bytes),
-                (ATTEMPTS, Value::Bytes(bytes)) => attempt = Some(bytes),
-                (IMPORTED, Value::Bytes(bytes)) => imported = Some(bytes),
+                (SLUID, value) => sluid = value,
+                (STATE, value) => state = value,
+                (SPEC, value) => spec = Some(value),
+                (ATTEMPTS, value) => attempt = value,
+                (IMPORTED, value) => imported = Some(value),
                 _ => {}
             }
         }
         let spec = spec.ok_or(Unreadable)?;
-        Ok((self.sluids.is_empty() || self.sluids.contains(&sluid))
-            && (self.states.is_empty() || self.states.contains(&state))
+        Ok((self.sluids.is_empty() || self.sluids.contains(&number(sluid)?))
+            && (self.states.is_empty() || self.states.contains(&number(state)?))
             && (self.names.is_empty() || self.names.contains(bytes_of(spec, NAME)?))
-            && (self.node_names.is_empty() || self.may_have_node(attempt.unwrap_or_default(), imported)?))
+            && (self.node_names.is_empty() || self.may_have_node(attempt, imported)?))
     }
 
     fn may_have_node(&self, attempt: &[u8], imported: Option<&[u8]>) -> Result<bool, Unreadable> {
@@ -108,9 +101,9 @@ impl Preview {
             return Ok(true);
         }
         let mut allocation = bytes_of(attempt, ALLOCATION)?;
-        while let Some(field) = next_field(&mut allocation)? {
-            if let (ALLOCATED_NODES, Value::Bytes(share)) = field
-                && self.node_indices.contains(&number_of(share, NODE_INDEX)?)
+        while !allocation.is_empty() {
+            if let (ALLOCATED_NODES, share) = next_field(&mut allocation)?
+                && self.node_indices.contains(&number(bytes_of(share, NODE_INDEX)?)?)
             {
                 return Ok(true);
             }
@@ -127,50 +120,43 @@ fn final_state_code(state: &RunState) -> Option<u64> {
     }
 }
 
-fn bytes_of(message: &[u8], number: u64) -> Result<&[u8], Unreadable> {
-    match find(message, number)? {
-        None => Ok(&[]),
-        Some(Value::Bytes(bytes)) => Ok(bytes),
-        Some(Value::Number(_)) => Err(Unreadable),
-    }
-}
-
-fn number_of(message: &[u8], number: u64) -> Result<u64, Unreadable> {
-    match find(message, number)? {
-        None => Ok(0),
-        Some(Value::Number(value)) => Ok(value),
-        Some(Value::Bytes(_)) => Err(Unreadable),
-    }
-}
-
-fn find(mut message: &[u8], number: u64) -> Result<Option<Value<'_>>, Unreadable> {
-    while let Some((found, value)) = next_field(&mut message)? {
+fn bytes_of(mut message: &[u8], number: u64) -> Result<&[u8], Unreadable> {
+    while !message.is_empty() {
+        let (found, bytes) = next_field(&mut message)?;
         if found == number {
-            return Ok(Some(value));
+            return Ok(bytes);
         }
     }
-    Ok(None)
+    Ok(&[])
 }
 
-/// Takes the first field off `message`, as protobuf's "Encoding" describes it.
-#[inline]
-fn next_field<'a>(message: &mut &'a [u8]) -> Result<Option<(u64, Value<'a>)>, Unreadable> {
-    if message.is_empty() {
-        return Ok(None);
-    }
+/// The value of a field with a number. One that is absent is 0.
+fn number(mut bytes: &[u8]) -> Result<u64, Unreadable> {
+    if bytes.is_empty() { Ok(0) } else { varint(&mut bytes) }
+}
+
+/// Takes the first field off `message`, as protobuf's "Encoding" describes it. Returns its number and the bytes of its value.
+#[inline(always)]
+fn next_field<'a>(message: &mut &'a [u8]) -> Result<(u64, &'a [u8]), Unreadable> {
     let key = varint(message)?;
     let length = match key & 7 {
-        0 => return Ok(Some((key >> 3, Value::Number(varint(message)?)))),
+        0 => message.iter().position(|byte| *byte < 0x80).ok_or(Unreadable)? + 1,
         1 => 8,
-        2 => varint(message)?,
+        2 => varint(message)? as usize,
         5 => 4,
         _ => return Err(Unreadable),
     };
-    let bytes = message.split_off(..length as usize).ok_or(Unreadable)?;
-    Ok(Some((key >> 3, Value::Bytes(bytes))))
+    Ok((key >> 3, message.split_off(..length).ok_or(Unreadable)?))
 }
 
-#[inline]
+/// Most keys and lengths have one byte.
+#[inline(always)]
 fn varint(bytes: &mut &[u8]) -> Result<u64, Unreadable> {
-    decode_varint(bytes).map_err(|_| Unreadable)
+    match **bytes {
+        [first @ 0..0x80, ref rest @ ..] => {
+            *bytes = rest;
+            Ok(first.into())
+        }
+        _ => decode_varint(bytes).map_err(|_| Unreadable),
+    }
 }

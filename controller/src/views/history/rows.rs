@@ -10,6 +10,7 @@ use muster_proto::durable::{JobRow, StepRecord};
 use muster_proto::wire::{JobInfo, LaterRun, ListHistory};
 
 use super::amendments::Amendments;
+use super::encoding::add_job;
 use super::past_steps::PastSteps;
 use super::wanted::is_wanted;
 use crate::context::ReplicaContext;
@@ -175,7 +176,7 @@ impl<'a> PageRows<'a> {
         {
             attempt.profile.clone_from(&stored.profile);
         }
-        info.add_to(&mut self.encoded);
+        add_job(info, &mut self.encoded);
         self.count += 1;
         Ok(())
     }
