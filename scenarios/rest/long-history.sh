@@ -34,6 +34,13 @@ expect "[$JOBS,$((JOBS - 1)),$((JOBS - 2))]" "$(got '[.page.total, .jobs[].job_i
 API=/muster/v1 must_api "$ROOT" GET 'waste?since=1'
 expect $JOBS "$(got '[.users[].runs] | add')" "the runs of the web page's sums"
 
+# The token expires while its reader stalls.
+brief=$(scontrol token lifespan=10 | sed 's/^SLURM_JWT=//')
+is_refused() { api "$brief" GET ping/ && [ "$STATUS" != 200 ]; }
+listed=$(curl -s --noproxy '*' -H "X-SLURM-USER-TOKEN: $brief" "$URL$API/jobs/?start_time=1" |
+  { eventually 30 is_refused && grep -o '"derived_exit_code"' | wc -l; })
+expect $JOBS "$listed" "the jobs of a list that outlasts its token"
+
 # Three readers of one user stall, and take all but two requests of the budget.
 sed -i 's/^SlurmctldParameters=/&rl_enable,rl_bucket_size=5,rl_refill_rate=1,rl_refill_period=3600,/' "$SLURM_CONF"
 must scontrol reconfigure

@@ -1,9 +1,9 @@
 //! The front end for gRPC: authenticates a request, has it served, and encodes the answer.
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use muster_channel::Peer;
-use muster_proto::wire::{NotLeader, Reply, Signed, reply, request};
+use muster_proto::wire::{NotLeader, Reply, Request, Signed, reply, request};
 use prost::Message;
 use tokio::time::Instant;
 use tonic::{Response, Status};
@@ -12,7 +12,7 @@ use super::call::{ApiReply, too_many_unread};
 use super::serve::ApiRequest;
 use super::state_check::require_current_state;
 use crate::context::ControllerContext;
-use crate::request::{Caller, Refusal, only_reads};
+use crate::request::{Caller, Refusal, is_continuation, only_reads};
 use crate::services::add_one;
 
 /// Serves requests.
@@ -39,14 +39,20 @@ impl ApiServer {
         result.or_else(|refusal| refusal.into_reply().map(Response::new))
     }
 
-    /// For a front end in this process. `page_rows`: see [`Caller::page_rows`].
+    /// For a front end in this process. `page_rows`: see [`Caller::page_rows`]. `known` keeps the caller between the requests
+    /// that the front end makes for one of its own.
     pub(crate) async fn call_here(
         &self,
         signed: &Signed,
         peer: &Peer,
         page_rows: Option<usize>,
+        known: &OnceLock<Caller>,
     ) -> Result<Option<reply::Body>, Refusal> {
-        let (caller, request) = self.identify(signed, peer).await?;
+        let (caller, request) = match continuation(signed, known) {
+            Some(continued) => continued,
+            None => self.identify(signed, peer).await?,
+        };
+        known.get_or_init(|| caller.clone());
         Ok(match Box::pin(self.serve(Caller { page_rows, ..caller }, request)).await? {
             ApiReply::Own(body, _) => Some(body),
             ApiReply::Shared(listing) => {
@@ -100,4 +106,11 @@ impl ApiServer {
             other => other,
         }
     }
+}
+
+/// A listing that has begun goes on with its caller, also if the token has expired meanwhile.
+fn continuation(signed: &Signed, known: &OnceLock<Caller>) -> Option<(Caller, ApiRequest)> {
+    let caller = known.get()?;
+    let body = Request::decode(&signed.request[..]).ok()?.body.filter(is_continuation)?;
+    Some((caller.clone(), ApiRequest { body, only_reads: true, bytes: signed.encoded_len(), arrived: Instant::now() }))
 }

@@ -11,7 +11,7 @@ use tonic::Status;
 use super::refusal::Refusal;
 
 /// An authenticated sender, and what it said about its request.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Caller {
     pub(crate) uid: u32,
     pub(crate) gid: u32,
@@ -47,6 +47,7 @@ pub(crate) struct Caller {
 }
 
 /// The secret key of a session token. `Debug` does not print it.
+#[derive(Clone)]
 pub(crate) struct TokenKey(pub(crate) bytes::Bytes);
 
 impl std::fmt::Debug for TokenKey {

@@ -1,6 +1,6 @@
 //! An authenticated HTTP request, and its way to the cluster.
 
-use std::sync::{Arc, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use axum::http::HeaderMap;
@@ -21,7 +21,7 @@ use super::idempotency::IdempotencyKey;
 use super::pieces;
 use crate::api::{ApiServer, Messages};
 use crate::context::ControllerContext;
-use crate::request::Refusal;
+use crate::request::{Caller, Refusal};
 
 /// How long a request looks for a leader, as in slurmrestd.
 const GIVE_UP: Duration = Duration::from_secs(10);
@@ -43,6 +43,8 @@ pub(super) struct RestCall {
     /// The host that its requests to the cluster name.
     pub(super) host: String,
     pub(super) token: WebToken,
+    /// As its first request to this controller has authenticated it.
+    pub(super) caller: OnceLock<Caller>,
     /// The user for whom it is made.
     pub(super) uid: u32,
     pub(super) user: String,
@@ -79,7 +81,7 @@ impl RestCall {
         let signed = client.first_try(&self.controller.client_address, &question).await;
         let signed = signed.map_err(|error| problem_of_call(error, failed))?;
         let page_rows = self.selection.as_ref().map(|selection| selection.limit);
-        let here = tokio::time::timeout(OWN_TRY, api.call_here(&signed, &self.peer, page_rows)).await;
+        let here = tokio::time::timeout(OWN_TRY, api.call_here(&signed, &self.peer, page_rows, &self.caller)).await;
         match here.unwrap_or_else(|late| Err(Refusal::OutcomeUnknown(late.to_string()))) {
             Ok(body) => return body.ok_or_else(unexpected),
             Err(Refusal::Redirect(_)) => {}
@@ -118,6 +120,7 @@ impl RestCall {
             peer: self.peer.clone(),
             host: self.host.clone(),
             token: self.token.clone(),
+            caller: self.caller.clone(),
             user: self.user.clone(),
             name: self.name.clone(),
             query: Vec::new(),

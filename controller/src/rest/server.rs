@@ -163,6 +163,7 @@ impl RestServer {
             host: peer.address.rsplit_once(':').map_or("", |(host, _)| host).to_owned(),
             peer,
             token,
+            caller: Default::default(),
             uid: user.uid,
             user: user.name,
             version: found.version,
