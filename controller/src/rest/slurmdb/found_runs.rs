@@ -13,7 +13,7 @@ use crate::request::Refusal;
 use crate::rest::call::{RestCall, problem_of};
 use crate::rest::history_pages::FAILED;
 
-/// Runs that match one query. Their keys take about 80 MB.
+/// Runs that match one query. Their keys take about 90 MB.
 const RUNS_MAX: usize = 1_000_000;
 
 /// See the module.
@@ -29,6 +29,8 @@ pub(super) struct FoundRuns {
 /// What is kept of a run beside its key.
 pub(super) struct Match {
     pub(super) uid: u32,
+    /// 0: it had not ended.
+    pub(super) end_ms: u64,
     /// A run without the steps that the query names is not listed. It still hides an older job with its id.
     has_lines: bool,
 }
@@ -80,7 +82,11 @@ impl RunSink for Matches {
             self.waiting_arrays.insert(RunId::of(&job.row), Bytes::copy_from_slice(&encoded));
         }
         let has_lines = !self.query.names_steps() || !self.query.lines(job.clone()).is_empty();
-        self.runs.push(ListedRun::of(RunId::of(&job.row), &job, Match { uid: job.spec.identity.uid, has_lines }));
+        self.runs.push(ListedRun::of(
+            RunId::of(&job.row),
+            &job,
+            Match { uid: job.spec.identity.uid, end_ms: job.row.end_ms, has_lines },
+        ));
     }
 }
 

@@ -61,8 +61,9 @@ impl RunReader {
         let runs = || positions.iter().map(|position| &self.found.runs[*position]);
         let question = ListHistory {
             targets: runs().map(|run| JobTarget { job_id: run.submission.job_id(), ..JobTarget::default() }).collect(),
-            start_ms: self.found.query.start_ms,
-            end_ms: self.found.query.end_ms,
+            // One id may have very many runs, as that of a crontab entry has.
+            start_ms: runs().map(|run| run.value.end_ms).min().unwrap_or(0).max(self.found.query.start_ms),
+            end_ms: runs().map(|run| run.submission.submit_ms).max().unwrap_or(0),
             duplicates: true,
             packed: true,
             page: Some(HistoryPage { is_continuation: true, ..HistoryPage::default() }),

@@ -25,6 +25,7 @@ pub(super) trait StoredRuns {
 
 /// Reads each run that a request may mean once, in the order of the keys. Other runs come too.
 pub(super) struct PastRuns<'a> {
+    request: &'a ListHistory,
     filters: BTreeSet<HistoryFilter<'a>>,
     /// What is left to read, the last range first.
     ranges: Vec<(HistoryFilter<'a>, KeyRange)>,
@@ -36,17 +37,10 @@ impl<'a> PastRuns<'a> {
         let filters = narrowest(visibility, request);
         let mut ranges = Vec::new();
         for filter in &filters {
-            for mut range in filter.ranges(request.start_ms, request.end_ms) {
-                if &range.from[..] < key {
-                    range.from = key.to_vec();
-                }
-                if range.from < range.to {
-                    ranges.push((*filter, range));
-                }
-            }
+            ranges.extend(from_key(*filter, filter.ranges(request.start_ms, request.end_ms), key));
         }
         ranges.sort_unstable_by(|(_, one), (_, other)| other.from.cmp(&one.from));
-        Self { filters, ranges }
+        Self { request, filters, ranges }
     }
 
     /// The key at which the next read begins. `None`: all runs were read.
@@ -59,8 +53,8 @@ impl<'a> PastRuns<'a> {
         let Some((filter, range)) = self.ranges.pop() else { return Ok(Vec::new()) };
         let is_index = range.table != Table::History;
         let found = stored.find(&range, PART_RECORDS, &|value| is_index || preview.passes(value))?;
-        if let Some(from) = found.next {
-            self.ranges.push((filter, KeyRange { from, ..range }));
+        if let Some(next) = found.next {
+            self.continue_at(next, filter, range);
         }
         let rows = if is_index { indexed_runs(stored, found.rows, preview)? } else { found.rows };
         let mut runs = Vec::with_capacity(rows.len());
@@ -75,6 +69,27 @@ impl<'a> PastRuns<'a> {
         }
         Ok(runs)
     }
+
+    fn continue_at(&mut self, next: Vec<u8>, filter: HistoryFilter<'a>, range: KeyRange) {
+        // This job has many runs. Without `duplicates`, those outside of the period may hide one within it.
+        if matches!(filter, HistoryFilter::Job(_)) && self.request.duplicates {
+            let of_period = filter.ranges_by_class(self.request.start_ms, self.request.end_ms);
+            self.ranges.retain(|(other, _)| *other != filter);
+            self.ranges.extend(from_key(filter, of_period, &next).rev());
+        } else {
+            self.ranges.push((filter, KeyRange { from: next, ..range }));
+        }
+    }
+}
+
+/// The parts of the ranges from `key` on.
+fn from_key<'a>(
+    filter: HistoryFilter<'a>,
+    ranges: Vec<KeyRange>,
+    key: &[u8],
+) -> impl DoubleEndedIterator<Item = (HistoryFilter<'a>, KeyRange)> {
+    let parts = ranges.into_iter().map(|range| KeyRange { from: range.from.max(key.to_vec()), ..range });
+    parts.filter(|range| range.from < range.to).map(move |range| (filter, range))
 }
 
 impl StoredRuns for Disk<'_> {
@@ -227,7 +242,9 @@ mod tests {
         let users = some(2usize).prop_flat_map(|count| proptest::collection::vec(0..3u32, count));
         let accounts = proptest::sample::subsequence(ACCOUNTS.map(str::to_owned).to_vec(), 0..3);
         let period = (ms(), prop_oneof![Just(0), ms()]);
-        (targets, users, accounts, period).prop_map(|(targets, users, accounts, (start_ms, end_ms))| ListHistory {
+        let all = (targets, users, accounts, period, any::<bool>());
+        all.prop_map(|(targets, users, accounts, (start_ms, end_ms), duplicates)| ListHistory {
+            duplicates,
             targets,
             users,
             accounts,
@@ -281,6 +298,17 @@ mod tests {
                 assert_eq!(store.list(&Visibility::All, request).is_err(), is_error, "{stored:?}, {request:?}");
             }
         }
+    }
+
+    #[test]
+    fn a_period_of_a_job_with_very_many_runs_does_not_read_the_others() {
+        let runs: Vec<JobRow> = hourly(1, 5_000, 1001, 0).into_iter().map(|run| JobRow { job_id: 1, ..run }).collect();
+        let targets = vec![JobTarget { job_id: 1, ..JobTarget::default() }];
+        let (start_ms, end_ms) = (40 * HOUR_MS, 40 * HOUR_MS);
+        let request = ListHistory { targets, start_ms, end_ms, duplicates: true, ..ListHistory::default() };
+        let store = Store::of(&runs);
+        assert_eq!(store.list(&Visibility::All, &request).unwrap().len(), 61);
+        assert!(store.read.get() < 200, "{}", store.read.get());
     }
 
     #[test]

@@ -51,6 +51,11 @@ impl HistoryFilter<'_> {
             // A job has few runs, so reading all of them is cheaper than a range for each class.
             return vec![self.range(&[], &[LAST_CLASS + 1])];
         }
+        self.ranges_by_class(start_ms, end_ms)
+    }
+
+    /// The same with a range for each class, also for a job.
+    pub fn ranges_by_class(self, start_ms: u64, end_ms: u64) -> Vec<KeyRange> {
         let end_ms = if end_ms == 0 { u64::MAX } else { end_ms };
         let in_class = |class: u8, end_ms: u64| [&[class][..], &end_ms.to_be_bytes()].concat();
         let of_class = |class: u8| {
