@@ -322,8 +322,8 @@ async fn a_job_that_is_requeued_between_two_pages_has_each_run_once() {
     let runs = |runs: Vec<(String, u32)>| Vec::from_iter(runs.iter().map(|(id, restarts)| format!("{id}/{restarts}")));
     let mut all = runs(all.finish(&root).await);
     all.sort();
-    assert_eq!(all, ["1/0", "2/0", "2/1"]);
-    assert_eq!(runs(newest.finish(&root).await), ["1/0", "2/1"]);
+    assert_eq!(all, ["1/0", "1/1", "2/0", "2/1"]);
+    assert_eq!(runs(newest.finish(&root).await), ["1/1", "2/1"]);
     controller.stop().await;
 }
 

@@ -123,10 +123,12 @@ impl<'a> PageRows<'a> {
     /// A row of the history.
     pub(super) fn add_past(&mut self, job: Job, batch: &Batch<'_>) -> Result<(), Refusal> {
         let queued = batch.queued.get(&job.sluid());
-        // The pages of the queue have had this run with its newest steps, unless it began after them.
-        let is_listed_from_queue = |it: &Arc<Job>| it.run() == job.run() && self.is_wanted(&it.clone().into_listed());
-        if self.lists_queue && queued.is_some_and(is_listed_from_queue) {
-            return Ok(());
+        // The record in the queue has the newest steps. The reader drops it if the pages of the queue have had it.
+        if let Some(queued) = queued.filter(|it| self.lists_queue && it.run() == job.run()) {
+            let listed = queued.clone().into_listed();
+            if self.is_wanted(&listed) {
+                return self.add_queued(&listed, batch);
+            }
         }
         // The record of a cancelled array had other tasks before its requeue, so a filter may take only its earlier run.
         if !self.is_wanted(&job) {
