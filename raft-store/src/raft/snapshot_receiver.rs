@@ -22,6 +22,8 @@ pub(crate) async fn receive(
     if header.cluster_id != identity.cluster_id || header.generation != identity.generation {
         return Err("the snapshot is of another cluster or generation".into());
     }
+    // A complete copy is not installed if its leader was deposed meanwhile. It must not take the room of the next one.
+    store.discard_rows(None).map_err(|error| error.to_string())?;
     check_room(store, header.disk_bytes)?;
     let rows = store.fresh_rows().map_err(|error| error.to_string())?;
     match fill(store, &*rows, &header, &mut loader, chunks).await {
@@ -31,7 +33,7 @@ pub(crate) async fn receive(
         }
         Err(why) => {
             // If this fails too, the next snapshot or the next start deletes them.
-            let _ = store.discard_rows(&*rows);
+            let _ = store.discard_rows(Some(&*rows));
             Err(why)
         }
     }

@@ -301,9 +301,9 @@ impl Store for DiskStore {
         Ok(fresh)
     }
 
-    fn discard_rows(&self, fresh: &dyn RowFiles) -> io::Result<()> {
+    fn discard_rows(&self, only: Option<&dyn RowFiles>) -> io::Result<()> {
         let mut places = self.rows.lock().unwrap_or_else(PoisonError::into_inner);
-        let discarded = places.fresh.take_if(|next| next.place() == fresh.place());
+        let discarded = places.fresh.take_if(|next| only.is_none_or(|only| only.place() == next.place()));
         // Deleting many files takes long, so it happens without the lock.
         drop(places);
         drop(discarded.map(DeletedOnDrop));

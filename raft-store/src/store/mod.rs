@@ -161,8 +161,8 @@ pub(crate) trait Store: Send + Sync {
     fn rows(&self) -> Arc<dyn RowFiles>;
     /// Empty rows, for a snapshot.
     fn fresh_rows(&self) -> io::Result<Arc<dyn RowFiles>>;
-    /// Deletes `fresh`, unless it is in force or was deleted already.
-    fn discard_rows(&self, fresh: &dyn RowFiles) -> io::Result<()>;
+    /// Deletes the fresh rows that are not in force: `only` these, or whichever there are.
+    fn discard_rows(&self, only: Option<&dyn RowFiles>) -> io::Result<()>;
     /// Puts `fresh` in force in one atomic step. `fresh` must be flushed before.
     fn switch_rows(&self, fresh: Arc<dyn RowFiles>) -> io::Result<ReplacedRows>;
     /// The free space on its disk.

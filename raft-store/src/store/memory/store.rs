@@ -54,11 +54,10 @@ impl Store for MemoryStore {
         Ok(self.rows_at(place))
     }
 
-    fn discard_rows(&self, fresh: &dyn RowFiles) -> io::Result<()> {
+    fn discard_rows(&self, only: Option<&dyn RowFiles>) -> io::Result<()> {
         self.handle.write(|contents| {
-            if contents.current != fresh.place() {
-                contents.places.remove(&fresh.place());
-            }
+            let current = contents.current;
+            contents.places.retain(|place, _| *place == current || only.is_some_and(|only| only.place() != *place));
         })
     }
 
