@@ -37,6 +37,8 @@ pub(super) const BYTES_A_SYNC: u64 = 1 << 20;
 /// Blocks of rows and of indexes in memory, for all tables and databases of this process together. Other blocks come from
 /// the kernel's page cache.
 const BLOCK_CACHE_BYTES_MAX: usize = 64 << 20;
+/// The default of 4 KiB holds only a few jobs, so a scan of the history spends much of its time on opening blocks.
+const BLOCK_BYTES: usize = 16 << 10;
 
 static BLOCK_CACHE: LazyLock<Cache> = LazyLock::new(|| Cache::new_lru_cache(BLOCK_CACHE_BYTES_MAX));
 
@@ -101,6 +103,7 @@ pub(super) fn set_file_format(options: &mut Options) {
     // RocksDB keeps a plain index in memory for each file. It reads the parts of this kind through the cache.
     table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
     table.set_block_cache(&BLOCK_CACHE);
+    table.set_block_size(BLOCK_BYTES);
     options.set_block_based_table_factory(&table);
     options.set_compression_type(DBCompressionType::Lz4);
 }

@@ -76,6 +76,8 @@ impl Preview {
                 (SLUID, value) => sluid = value,
                 (STATE, value) => state = value,
                 (SPEC, value) => spec = Some(value),
+                // prost writes the fields in the order of their numbers, and only the nodes stand later.
+                (ATTEMPTS.., _) if self.node_names.is_empty() => break,
                 (ATTEMPTS, value) => attempt = value,
                 (IMPORTED, value) => imported = Some(value),
                 _ => {}
