@@ -10,7 +10,7 @@ use muster_proto::durable::{NodeShape, RunEnd, RunValues};
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations};
-use crate::cluster::tables::run_values::{is_gres_or_license, node_shape, request_values};
+use crate::cluster::tables::run_values::{changed_request_values, is_gres_or_license, node_shape, request_values};
 
 /// No job asks for these, but its steps report them for their GPUs.
 const MEASURED_GRES: [&str; 2] = ["gpumem", "gpuutil"];
@@ -30,8 +30,8 @@ impl Cluster {
     pub(crate) fn store_changed_request(&mut self, sluid: u64) {
         let Some(job) = self.jobs.get(sluid) else { return };
         let Some(mut values) = job.row.run_values.clone() else { return };
-        values.request = request_values(job, self.borrow_inventory());
         values.tracked.extend(self.tracked_resources(job));
+        values.request = changed_request_values(job, &values, self.borrow_inventory());
         self.edit_job(sluid, |row| row.run_values = Some(values));
     }
 

@@ -3,14 +3,14 @@
 //! Apply stores the results of these functions in the job's row. A listing calls the same functions for a row that has none.
 
 use muster_dialect::tres::TresName;
-use muster_proto::durable::{GresAllocation, NodeShape, RequestValues, RunEnd, SelectUnit, SharedGpus};
+use muster_proto::durable::{GresAllocation, NodeShape, RequestValues, RunEnd, RunValues, SelectUnit, SharedGpus};
 
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::node::Node;
-use crate::inventory::{Inventory, Unit};
+use crate::inventory::{Inventory, InventoryPartition, Unit};
 use crate::policy::partition::default_time_limit_s;
 use crate::policy::topology::exclusive_topology;
-use crate::policy::tres::{expected, expected_nodes};
+use crate::policy::tres::{billing, expected, expected_nodes};
 use crate::policy::{has_user_nodes, takes_user_nodes, takes_whole_nodes};
 use crate::resources::gres_kind;
 
@@ -24,7 +24,7 @@ impl Job {
 /// The job's request under this configuration. Defaults and weights are those of the first partition that it names.
 pub fn request_values(job: &Job, inventory: &Inventory) -> RequestValues {
     let request = job.request();
-    let partition = job.spec().policy.partitions.split(',').next().and_then(|name| inventory.partitions.get(name));
+    let partition = first_partition(job, inventory);
     let tres = expected(request, partition, inventory);
     let default_memory = inventory.default_memory_in(partition);
     let mut values = RequestValues {
@@ -62,6 +62,33 @@ pub fn request_values(job: &Job, inventory: &Inventory) -> RequestValues {
         values.nodes_for_tasks = expected_nodes(request, partition, inventory);
     }
     values
+}
+
+/// The request of a running job that has another size, memory or licenses. Its default memory and its rules stay those of
+/// `stored`. The billing has the present weights, as has that of its allocation.
+pub(crate) fn changed_request_values(job: &Job, stored: &RunValues, inventory: &Inventory) -> RequestValues {
+    let (request, before) = (job.request(), &stored.request);
+    let partition = first_partition(job, inventory);
+    let mut tres = expected(request, partition, inventory);
+    if request.mem_per_node_mib.is_none() && request.mem_per_cpu_mib.is_none() && request.mem_per_gres_mib == 0 {
+        tres.mem_mib = match (before.default_mem_per_node_mib, before.default_mem_per_cpu_mib) {
+            (0, per_cpu_mib @ 1..) => per_cpu_mib.saturating_mul(tres.cpus),
+            _ => (before.mem_mib / before.nodes.max(1)).saturating_mul(tres.nodes),
+        };
+    }
+    let amounts = stored.tracked.keys().filter_map(|name| Some((name.clone(), tres.amount(&TresName::parse(name)?))));
+    RequestValues {
+        cpus: tres.cpus,
+        mem_mib: tres.mem_mib,
+        nodes: tres.nodes,
+        billing: partition.map_or(tres.cpus, |partition| billing(&tres, &partition.rules, inventory)),
+        gres_and_licenses: amounts.filter(|(_, amount)| *amount != 0).collect(),
+        ..before.clone()
+    }
+}
+
+fn first_partition<'a>(job: &Job, inventory: &'a Inventory) -> Option<&'a InventoryPartition> {
+    inventory.partitions.get(job.spec().policy.partitions.split(',').next()?)
 }
 
 /// The hardware of a node on which a run has these GRES. `None`: the node was deleted.

@@ -96,3 +96,18 @@ fn a_run_stores_only_the_tracked_resources_that_it_has() {
     assert_eq!(values.tracked, [("license/matlab".to_owned(), 2)].into());
     assert_eq!(values.request.gres_and_licenses, [("license/matlab".to_owned(), 2)].into());
 }
+
+#[test]
+fn a_changed_run_keeps_its_default_memory_and_what_was_tracked() {
+    let mut scene = scene_at(&site(100), FEATURE_LEVEL_MAX);
+    let sluid = scene.run(on_nodes(2), &[(0, 1), (1, 1)]);
+    let update = UpdateJob::of(target(sluid)).with(JobField::Licenses, |it| it.request.licenses = "matlab:2".into());
+    scene.client(0, Body::UpdateJob(update));
+    reconfigure(&mut scene, &format!("{CONF}DefMemPerCPU=700\n"));
+    let shrink =
+        UpdateJob::of(target(sluid)).with(JobField::RequiredNodes, |it| it.request.required_nodes = "n1".into());
+    scene.client(ALICE, Body::UpdateJob(shrink));
+    let request = &values(&scene, sluid).request;
+    assert_eq!((request.nodes, request.mem_mib, request.default_mem_per_cpu_mib), (1, 100, 100));
+    assert_eq!(request.gres_and_licenses, [("license/matlab".to_owned(), 2)].into());
+}
