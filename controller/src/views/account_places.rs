@@ -71,6 +71,16 @@ impl AccountPlaces {
     }
 }
 
+/// What the caller may see of past jobs. A coordinator keeps those of the removed accounts below the coordinated ones.
+pub(super) fn with_removed_accounts(member: &ReplicaContext, visibility: &Visibility) -> Visibility {
+    let Some(viewer) = visibility.viewer().filter(|it| !it.accounts.is_empty()) else { return visibility.clone() };
+    let places = AccountPlaces::read(member, &member.local.read(|cluster| cluster.accounting.clone()));
+    let shown = places.parents.keys().filter(|account| places.shows(visibility, account, ""));
+    let mut viewer = viewer.clone();
+    viewer.accounts.extend(shown.cloned());
+    Visibility::Own(viewer)
+}
+
 fn removed_account(record: &RecordRow) -> Option<(String, String)> {
     let Some(About::DeletedAssociation(row)) = &record.about else { return None };
     name_and_parent(row)

@@ -15,6 +15,7 @@ use super::rows::{EncodedRows, PageRows};
 use crate::context::ReplicaContext;
 use crate::purge::Disk;
 use crate::request::{Refusal, Visibility};
+use crate::views::account_places::with_removed_accounts;
 use crate::views::context::DisplayContext;
 use crate::views::walk;
 
@@ -49,6 +50,7 @@ pub(crate) async fn history_page(
         ));
     }
     until_stored(member, start.index).await?;
+    let visibility = &with_removed_accounts(member, visibility);
     let (index, context) = (member.local.applied(), DisplayContext::of(member));
     let position = HistoryPage { is_continuation: true, sees_all, ..start.clone() };
     let mut reader = PageReader { member, visibility, request, position, began: Instant::now() };
