@@ -19,6 +19,10 @@ run migrate --force "$DIR/running.snapshot" forced
 expect "0 muster-migrate: warning: jobs have not ended: 1" "$RC $ERR"
 run muster snapshot inspect forced
 expect_match ".* 1 Jobs.* 2 Steps.*" "$OUT"
+# The reader of this pipe has gone.
+exec {gone}> >(:)
+wait $!
+muster snapshot inspect forced >&"$gone" || fail "a quiet end without a reader" "exit code $?"
 
 head -c -100 "$DIR/last.snapshot" >truncated
 run migrate truncated new

@@ -16,6 +16,7 @@ use muster_raft_store::{ENTRY_BYTES_MAX, OlderJobs, StoreKind};
 use prost::Message;
 
 use super::flags::RestoredConfig;
+use super::output::print_line;
 use super::plan::Plan;
 use super::store::{accepts_connections, give_to_slurm_user, sole_voter};
 use super::{address, tls};
@@ -28,13 +29,14 @@ pub(super) fn open(file: &Path) -> Result<BufReader<File>> {
 /// Prints what the snapshot contains.
 pub(super) fn inspect(file: &Path) -> Result<()> {
     let info = muster_raft_store::inspect(open(file)?).with_context(|| file.display().to_string())?;
-    println!("cluster     {} ({})", info.cluster_name, hex::encode(&info.cluster_id));
-    println!("generation  {}", info.generation);
-    println!("entry       {} of term {}", info.index, info.term);
-    println!("time        {}", date::iso((info.cluster_ms / 1_000).cast_signed(), &muster_channel::time_zone()));
-    println!("digest      {:032x}", info.digest);
+    print_line(&format!("cluster     {} ({})", info.cluster_name, hex::encode(&info.cluster_id)))?;
+    print_line(&format!("generation  {}", info.generation))?;
+    print_line(&format!("entry       {} of term {}", info.index, info.term))?;
+    let time = date::iso((info.cluster_ms / 1_000).cast_signed(), &muster_channel::time_zone());
+    print_line(&format!("time        {time}"))?;
+    print_line(&format!("digest      {:032x}", info.digest))?;
     for (table, count) in &info.rows {
-        println!("rows        {count:>10} {table}");
+        print_line(&format!("rows        {count:>10} {table}"))?;
     }
     Ok(())
 }
@@ -61,7 +63,7 @@ pub(super) fn restore(
     let restored = restored.with_context(|| format!("{} was not restored", file.display()))?;
     give_to_slurm_user(plan)?;
     tls::take_own_name(plan)?;
-    println!(
+    print_line(&format!(
         "{}: replica {} of generation {}, as of entry {}. Start this controller, then the others with empty directories \
          and without /var/lib/muster/controller.state.\n\
          Then \"muster snapshot adopted\" lists the jobs that began after the snapshot, and those that are held",
@@ -69,7 +71,7 @@ pub(super) fn restore(
         restored.identity.replica,
         restored.identity.generation,
         restored.index
-    );
+    ))?;
     Ok(())
 }
 

@@ -13,6 +13,7 @@ mod flags;
 mod log;
 mod name;
 mod notify;
+mod output;
 mod own_files;
 mod pid_file;
 mod plan;

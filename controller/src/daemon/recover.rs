@@ -5,6 +5,7 @@
 use anyhow::{Result, bail};
 use muster_raft_store::{OlderJobs, Recovered, survivor};
 
+use super::output::print_line;
 use super::plan::Plan;
 use super::store::{own_store, running_controllers, sole_voter};
 
@@ -24,11 +25,11 @@ To do it, add --accept-loss";
 pub(super) fn explain(plan: &Plan) -> Result<()> {
     plan.user.become_it()?;
     let found = survivor(&own_store(plan)?)?;
-    println!("{}", describe(plan, &found));
+    print_line(&describe(plan, &found))?;
     for address in running_controllers(plan) {
-        println!(
+        print_line(&format!(
             "A controller runs at {address}. If it belongs to this cluster, check first whether the majority is really lost."
-        );
+        ))?;
     }
     bail!(MAY_BE_LOST)
 }
@@ -39,16 +40,16 @@ pub(super) fn recover(older_jobs: OlderJobs, plan: &Plan) -> Result<()> {
     }
     plan.user.become_it()?;
     let store = own_store(plan)?;
-    println!("{}", describe(plan, &survivor(&store)?));
+    print_line(&describe(plan, &survivor(&store)?))?;
     let recovered = muster_raft_store::recover(&store, &sole_voter(plan), older_jobs)?;
-    println!(
+    print_line(&format!(
         "The cluster continues with this controller alone, in generation {}. What others acknowledged after that entry is lost.\n\
          Next: start this controller, empty the state directories of the others ({}), remove their \
          /var/lib/muster/controller.state, and start them.\n\
          Then \"muster snapshot adopted\" lists the jobs that began after that entry, and those that are held",
         recovered.identity.generation,
         plan.controllers.join(", ")
-    );
+    ))?;
     Ok(())
 }
 

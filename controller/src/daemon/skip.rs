@@ -5,6 +5,7 @@
 use anyhow::{Result, bail};
 use muster_raft_store::{SkippableEntry, skip_entry, skippable};
 
+use super::output::print_line;
 use super::plan::Plan;
 use super::store::{own_store, running_controllers};
 
@@ -23,15 +24,15 @@ pub(super) fn run(index: u64, accept_loss: bool, plan: &Plan) -> Result<()> {
     plan.user.become_it()?;
     let store = own_store(plan)?;
     if !accept_loss {
-        println!("{}", describe(index, &skippable(&store, index)?));
+        print_line(&describe(index, &skippable(&store, index)?))?;
         bail!(HOW);
     }
     let entry = skip_entry(&store, index)?;
-    println!("{}", describe(index, &entry));
-    println!(
+    print_line(&describe(index, &entry))?;
+    print_line(&format!(
         "The entry is skipped on this controller ({}). Do the same on all others before you start any.",
         plan.name
-    );
+    ))?;
     Ok(())
 }
 
