@@ -128,7 +128,8 @@ fn a_read_does_not_pass_over_deleted_rows_behind_its_range_or_its_limit() {
 fn many_rows_are_read_as_each_would_be_alone() {
     let folder = tempfile::tempdir().unwrap();
     let rows = RocksRows::open(folder.path(), 1).unwrap();
-    let row = |key: u8| Row { table: Table::History, key: vec![key], value: (key % 7 != 0).then(|| vec![key]) };
+    let row =
+        |key: u8| Row { table: Table::History, key: vec![key], value: (!key.is_multiple_of(7)).then(|| vec![key]) };
     rows.fill(&Vec::from_iter((0..200).map(row))).unwrap();
     for numbers in [&[][..], &[3], &[0, 1, 2, 7, 8, 21, 34, 100, 199], &[5, 196, 220, 221]] {
         let keys: Vec<&[u8]> = numbers.chunks(1).collect();
