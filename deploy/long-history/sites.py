@@ -1,6 +1,8 @@
 """The cluster of `deploy/demo up` or `deploy/peer start` in a temporary folder, with its commands and its memory."""
 import os
 import pwd
+import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -62,6 +64,16 @@ class Site:
 
     def pid(self, server: str) -> int:
         return int((self.folder / f"run/{server}.pid").read_text())
+
+    def state_of(self, controller: str) -> Path:
+        return self.folder / "state/demo" / controller
+
+    def wipe(self, controller: str) -> None:
+        """Stops it, and deletes its store."""
+        os.kill(self.pid(controller), signal.SIGTERM)
+        while self.is_running(controller):
+            time.sleep(0.1)
+        shutil.rmtree(self.state_of(controller))
 
     def read_peaks_mb(self) -> dict[str, int]:
         """Returns the most memory that each server has had since the last reset. `peaks_mb` keeps that of all times."""
