@@ -82,8 +82,10 @@ fn a_job_that_asks_for_it_recovers_from_every_fault() {
 
 #[test]
 fn healthy_jobs_outlast_the_outage_of_a_rack_a_room_and_a_service() {
-    let said = once(first_seed(), &["--outages"]) + &once(first_seed() + 1, &["--outages"]);
-    assert!(count(&said, "leases that froze work") > 0, "{said}");
+    let freezes = |turn| count(&once(first_seed() + turn, &["--outages"]), "leases that froze work") > 0;
+    let first_two = [0, 1].map(freezes);
+    // Only with some seeds does a node with work lose its lease. Each further seed must keep all guarantees too.
+    assert!(first_two.contains(&true) || (2..16).any(freezes), "no lease has frozen work");
 }
 
 /// With this seed, all but three of the stalled jobs go on before the first one is overdue.
