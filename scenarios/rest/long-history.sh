@@ -8,7 +8,7 @@ need cc python3
 JOBS=6000 API=/slurmdb/v0.0.45
 start_rest_site AccountingStorageType=accounting_storage/slurmdbd
 PYTHONPATH=$SCENARIOS/../deploy/long-history python3 -Bc \
-  "import jobs, pathlib; jobs.History($JOBS).start_export(pathlib.Path('export'))" || fail "an export" "exit code $?"
+  "import jobs, pathlib; jobs.History($JOBS).start_export(pathlib.Path('export').resolve())" || fail "an export" "exit code $?"
 must muster import slurm --from export
 ROOT=$(token root)
 
