@@ -2,6 +2,7 @@
 # muster erase-user deletes what the history has about one user, and nothing of others.
 # docs/operating/accounts.md: Erase a user
 . "$(dirname "$0")/../lib/scenario.sh"
+need python3
 start_site policy MinJobAge=2
 
 add_account physics
@@ -29,4 +30,4 @@ expect "" "$(muster audit --user alice | grep submit)"
 expect_part submit "$(muster audit --user bob)"
 must muster snapshot save snapshot
 must muster snapshot inspect snapshot
-expect "work-of-bob" "$(grep -ao 'work-of-[ab][a-z][a-z]' snapshot | sort -u)" "the names of jobs in the state"
+expect "work-of-bob" "$("$SCENARIOS/lib/unpack-snapshot.py" snapshot | grep -ao 'work-of-[ab][a-z][a-z]' | sort -u)" "the names of jobs in the state"

@@ -2,6 +2,7 @@
 # With AccountingStoreFlags, sacct gives the script and the environment of a past job to its owner, until the user is erased.
 # sacct(1): --batch-script, --env-vars
 . "$(dirname "$0")/../lib/scenario.sh"
+need python3
 start_site qos AccountingStoreFlags=job_script,job_env MinJobAge=2
 
 add_account physics
@@ -26,4 +27,6 @@ must muster snapshot save before
 manage delete user alice
 must muster erase-user alice --yes
 must muster snapshot save after
-expect 'before' "$(grep -l 'echo kept' before after)"
+scripts_in() { "$SCENARIOS/lib/unpack-snapshot.py" "$1" | grep -ao 'echo kept' | sort -u; }
+expect 'echo kept' "$(scripts_in before)" "the script before the user is erased"
+expect '' "$(scripts_in after)" "the script afterwards"
