@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_dialect::conf::HEARTBEAT_MS_MAX;
+use muster_dialect::timing::HEARTBEAT_MS_MAX;
 use muster_model::cluster::FEATURE_LEVEL_MAX;
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::Need;

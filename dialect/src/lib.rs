@@ -51,5 +51,6 @@ pub mod state;
 pub mod step;
 pub mod step_marker;
 pub mod time;
+pub mod timing;
 pub mod tres;
 pub mod variables;

@@ -8,7 +8,8 @@
 
 use std::time::Duration;
 
-use muster_dialect::conf::{Proof, heartbeat_ms};
+use muster_dialect::conf::Proof;
+use muster_dialect::timing::{SUSPECT_PART, heartbeat_ms};
 use muster_model::cluster::{Cluster, Feature, NOT_RESPONDING, Node};
 use muster_proto::durable::{LoseNode, NodeBase, ProveNodeDead, ReturnNode, SuspectNode, command};
 use tokio::time::Instant;
@@ -103,7 +104,7 @@ fn due(term: &Term, limit: Duration, listened: Duration, standstill: &Standstill
         let Some((heard, silence)) = term.member.heartbeats.silence(node.index()) else { continue };
         let silence = silence_in_service(node, silence, now_ms);
         // First, because a node that is lost keeps the reason "Not responding".
-        if !limit.is_zero() && silence.min(listened) >= limit / 3 {
+        if !limit.is_zero() && silence.min(listened) >= limit / SUSPECT_PART {
             due.extend(term.member.heartbeats.refusal(node.index()).and_then(|why| drain_refused(node, &why)));
         }
         // A node that was set DOWN has to be lost too if it falls silent. Otherwise it would never be fenced.
@@ -173,7 +174,8 @@ struct Hearing {
 fn judge(node: &Node, hearing: Hearing, limit: Duration) -> Option<command::Body> {
     let (index, epoch) = (node.index(), node.row.epoch);
     let Hearing { heard, silence, counted, listened, is_lost } = hearing;
-    let suspect_after = if limit.is_zero() { Duration::from_secs(SILENCE_DEFAULT_S.into()) } else { limit } / 3;
+    let timeout = if limit.is_zero() { Duration::from_secs(SILENCE_DEFAULT_S.into()) } else { limit };
+    let suspect_after = timeout / SUSPECT_PART;
     if silence < suspect_after {
         // A node that was lost early has been silent for less than a third of the limit, and has not returned.
         let back = heard

@@ -10,6 +10,7 @@ use std::time::Duration;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
+use muster_dialect::timing::MISSED_BEATS;
 use muster_model::cluster::{Cluster, Feature, NOT_RESPONDING, Node};
 use muster_proto::durable::{LoseNode, Restraint, command};
 use muster_proto::wire::knocked::Answer;
@@ -20,8 +21,6 @@ use super::liveness::since_pause;
 use super::term::Term;
 use crate::node_sessions::{NodeLink, heartbeat_ms};
 
-/// Heartbeats that a node has to miss.
-const MISSED_BEATS: u32 = 3;
 /// The time that a host has to answer. Linux repeats the first packet of a connection after one second.
 const KNOCK: Duration = Duration::from_secs(2);
 /// Nodes that are asked. Two of them have to find the host silent, unless the cluster has only one other node.

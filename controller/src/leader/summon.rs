@@ -10,7 +10,7 @@ use std::time::Duration;
 use futures::stream::{self, StreamExt};
 use muster_channel::tls::ExpectedPeer;
 use muster_channel::{dial, seal};
-use muster_dialect::conf::{HEARTBEAT_MS_MAX, heartbeat_ms};
+use muster_dialect::timing::{HEARTBEAT_MS_MAX, heartbeat_ms};
 use muster_model::cluster::Node;
 use muster_proto::wire::node_client::NodeClient;
 use muster_proto::wire::{Claim, SessionRedirect, Summoned, Summons};

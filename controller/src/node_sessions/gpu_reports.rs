@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use muster_dialect::conf::HEARTBEAT_MS_MAX;
+use muster_dialect::timing::HEARTBEAT_MS_MAX;
 use muster_proto::durable::GpuActivity;
 use muster_proto::wire::AttemptGpus;
 use tokio::time::Instant;

@@ -2,23 +2,19 @@
 
 use std::time::Duration;
 
-use muster_dialect::conf::{self, Config};
-
-/// Heartbeats during a lease: twice as many as a session may miss before its node gives it up.
-const BEATS_OF_LEASE: u32 = 8;
+use muster_dialect::conf::Config;
+use muster_dialect::timing::leased_heartbeat_ms;
 
 /// Short enough for `SlurmdTimeout` and for the lease: a hanging session may cost at most half of the lease.
 pub(crate) fn heartbeat_ms(at_most: Duration, conf: &Config) -> u32 {
-    let of_lease = match conf.fence.lease_s {
-        0 => u32::MAX,
-        lease_s => lease_s.saturating_mul(1_000) / BEATS_OF_LEASE,
-    };
     let at_most = u32::try_from(at_most.as_millis()).unwrap_or(u32::MAX);
-    at_most.min(conf::heartbeat_ms(conf.slurmd_timeout_s)).min(of_lease)
+    at_most.min(leased_heartbeat_ms(conf.slurmd_timeout_s, conf.fence.lease_s))
 }
 
 #[cfg(test)]
 mod tests {
+    use muster_dialect::conf;
+
     use super::*;
 
     #[test]

@@ -2,13 +2,11 @@
 
 use std::time::Duration;
 
-use muster_dialect::conf::heartbeat_ms;
+use muster_dialect::timing::{SILENT_BEATS_MAX, heartbeat_ms};
 
 use crate::context::ReplicaContext;
 
-/// A machine is silent after so many missed heartbeats: a node gives its session up after as many.
-const SILENT_BEATS: u32 = 4;
-/// But not sooner than a node needs to find a new leader.
+/// A machine is silent when a node would give its session up, but not sooner than a node needs to find a new leader.
 const SILENT_LEAST: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(100);
 
@@ -47,5 +45,5 @@ pub(crate) async fn await_silent_epoch(member: &ReplicaContext, name: &str) -> O
 
 fn limit(member: &ReplicaContext) -> Duration {
     let beat_ms = heartbeat_ms(member.config().map_or(0, |config| config.conf.slurmd_timeout_s));
-    (Duration::from_millis(beat_ms.into()) * SILENT_BEATS).max(SILENT_LEAST)
+    (Duration::from_millis(beat_ms.into()) * SILENT_BEATS_MAX).max(SILENT_LEAST)
 }

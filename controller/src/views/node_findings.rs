@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_dialect::hostlist;
+use muster_dialect::timing::MISSED_BEATS;
 use muster_model::cluster::Node;
 use muster_proto::durable::NodeBase;
 use muster_proto::wire::NodeFinding;
@@ -14,9 +15,6 @@ use super::automation::lease_terms;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::node_sessions::{heartbeat_ms, is_drained_for_port};
 use crate::services::health::severity;
-
-/// A node that has missed so many heartbeats is silent. One that changes its path is back by then.
-const MISSED_BEATS: u32 = 3;
 
 /// A try that has failed at one controller is told for so long after the end of its fence, because another try soon succeeds.
 const FAILED_FENCE_TOLD_MS: u64 = 600_000;

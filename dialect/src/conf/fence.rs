@@ -20,9 +20,8 @@ use super::hosts;
 use super::lexer::Pair;
 use super::nodes::Nodes;
 use super::proof::{self, Proof};
+use crate::timing::WATCHED_LEASE_S_MIN;
 
-/// Shortest lease with a watchdog, whose time-out is a tenth of it, seconds.
-const WATCHED_LEASE_S_MIN: u32 = 60;
 /// Devices of one node on one level.
 const DEVICES_MAX: usize = 8;
 /// Parameters of one agent.

@@ -111,7 +111,7 @@ pub use nodes::{ConfiguredState, NodeConf};
 pub use oci::OciConf;
 pub use partitions::{Allow, OverSubscribe, PartitionConf, PartitionState};
 pub use power::{POWER_EXCLUSIONS, PowerConf, PowerTimes};
-pub use proof::{HEARTBEAT_MS_MAX, Proof, heartbeat_ms};
+pub use proof::Proof;
 pub use proposal::CheckScript;
 pub use relocate::relocate;
 pub use retention::{PurgeAge, Records, Retention};

@@ -3,11 +3,7 @@
 
 use super::diagnostics::Findings;
 use super::fields::Fields;
-
-/// Longest time between two heartbeats of a node, ms.
-pub const HEARTBEAT_MS_MAX: u32 = 5_000;
-/// Heartbeats in the shortest lease: one may be lost, and its session may have to find another leader.
-const LEASE_HEARTBEATS_MIN: u32 = 4;
+use crate::timing::{LEASE_HEARTBEATS_MIN, heartbeat_ms, lease_min_s};
 
 /// Shortest default of `LeaseSec`: enough for a restart of noded, and for a reboot of a switch.
 const LEASE_DEFAULT_S: u32 = 300;
@@ -58,20 +54,8 @@ impl Proof {
 /// Whether a site with fence agents can get leases without asking for them. Its files must stay valid, and a watchdog that
 /// they name must not begin to reset nodes.
 pub(super) fn may_imply_leases(fields: &Fields, slurmd_timeout_s: u32) -> bool {
-    let is_long_enough = fields.number_u32("LeaseSec").is_none_or(|lease_s| lease_s >= least_lease_s(slurmd_timeout_s));
+    let is_long_enough = fields.number_u32("LeaseSec").is_none_or(|lease_s| lease_s >= lease_min_s(slurmd_timeout_s));
     is_long_enough && fields.text("WatchdogDevice").is_none()
-}
-
-fn least_lease_s(slurmd_timeout_s: u32) -> u32 {
-    (heartbeat_ms(slurmd_timeout_s) * LEASE_HEARTBEATS_MIN).div_ceil(1_000)
-}
-
-/// A node counts as not responding after a third of `SlurmdTimeout`, so it sends at least two heartbeats in that time.
-pub fn heartbeat_ms(slurmd_timeout_s: u32) -> u32 {
-    match slurmd_timeout_s {
-        0 => HEARTBEAT_MS_MAX,
-        seconds => HEARTBEAT_MS_MAX.min(seconds.saturating_mul(1_000) / 6),
-    }
 }
 
 /// The proof, and `LeaseSec`: 0 where it does not count.
@@ -110,7 +94,7 @@ pub(super) fn read(fields: &Fields, implied: Proof, slurmd_timeout_s: u32, findi
 
 fn check_length(fields: &Fields, lease_s: u32, slurmd_timeout_s: u32, findings: &mut Findings) {
     let beat_ms = heartbeat_ms(slurmd_timeout_s);
-    let least_s = least_lease_s(slurmd_timeout_s);
+    let least_s = lease_min_s(slurmd_timeout_s);
     if lease_s < least_s {
         let why =
             format!("nodes speak every {beat_ms} ms, and {LEASE_HEARTBEATS_MIN} times in a lease: {least_s} at least");

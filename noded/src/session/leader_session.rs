@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures::future::OptionFuture;
 use muster_channel::Route;
 use muster_channel::outside::Lane;
+use muster_dialect::timing::{HEARTBEAT_MS_MAX, SILENT_BEATS_MAX};
 use muster_proto::wire::knocked::Answer;
 use muster_proto::wire::{
     FencingToken, FromNode, Knock, Knocked, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
@@ -15,11 +16,8 @@ use tonic::Streaming;
 
 use super::hello::Introduction;
 use super::opening::{NextSession, SessionEnd, UP_WAITING_MAX};
-use super::routing::{Routing, SILENT_BEATS_MAX, end_for};
+use super::routing::{Routing, end_for};
 use super::search::{Search, Try};
-
-/// Heartbeat interval if the leader names none, milliseconds.
-const HEARTBEAT_DEFAULT_MS: u32 = 5_000;
 
 /// How long a description of the host's own files is of use. The leader does not wait longer for it.
 const DESCRIBE_MAX: Duration = Duration::from_secs(30);
@@ -143,7 +141,7 @@ impl LeaderSession {
         self.introduction.note_registration(&session.registered);
         self.introduction.take_config(&mut session.registered).await;
         if session.registered.heartbeat_ms == 0 {
-            session.registered.heartbeat_ms = HEARTBEAT_DEFAULT_MS;
+            session.registered.heartbeat_ms = HEARTBEAT_MS_MAX;
         }
         let heartbeat = Duration::from_millis(session.registered.heartbeat_ms.into());
         let (leader, outgoing) = mpsc::channel::<FromNode>(UP_WAITING_MAX);

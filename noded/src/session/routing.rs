@@ -6,15 +6,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use muster_channel::{NoRoute, Platform, Route, RouteFinder, STALL};
-use muster_dialect::conf::HEARTBEAT_MS_MAX;
+use muster_dialect::timing::{HEARTBEAT_MS_MAX, SILENT_BEATS_MAX};
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use super::opening::SessionEnd;
 use crate::settings::Settings;
 
-/// Heartbeat intervals without a message after which the session is closed. They are at most half of a lease.
-pub(super) const SILENT_BEATS_MAX: u32 = 4;
 /// Heartbeat intervals between two tries of the direct path, on average.
 const BEATS_BETWEEN_DIRECT_TRIES: u32 = 2;
 

@@ -6,9 +6,10 @@
 use std::collections::BTreeSet;
 use std::io::ErrorKind::NotFound;
 
+use muster_dialect::timing::FREEZE_WITHIN_MS;
 use tokio::time::sleep;
 
-use super::lease::{FREEZE_WITHIN_MS, LOOK_AGAIN, Lease};
+use super::lease::{LOOK_AGAIN, Lease};
 use super::state::{Stage, StepState};
 use crate::containment::proc_files;
 use crate::containment::process::Process;

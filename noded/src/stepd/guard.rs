@@ -18,6 +18,7 @@ use std::os::fd::AsFd;
 use std::thread::{self, JoinHandle, sleep};
 use std::time::{Duration, Instant};
 
+use muster_dialect::timing::{FREEZE_WITHIN_MS, SUPERVISOR_FIRST_MS};
 use nix::errno::Errno;
 use nix::poll::{PollFd, PollFlags, PollTimeout, poll};
 use nix::sys::signal::{SigSet, SigmaskHow, Signal, sigprocmask};
@@ -36,8 +37,6 @@ use crate::step_protocol::confinement::Cgroups;
 const ROUND_FIRST: Duration = Duration::from_millis(1);
 /// Longest pause between two searches for processes.
 const ROUND_MAX: Duration = Duration::from_millis(200);
-/// After the end of the lease, the supervisor has this time to end the step itself and to write its notice.
-const SUPERVISOR_FIRST: Duration = Duration::from_millis(500);
 /// The shortest time between two looks at a lease that is about to end.
 const LOOK_PAUSE_MS: u64 = 20;
 
@@ -95,7 +94,7 @@ fn guard(supervisor: Pid, charge: &Charge) {
 fn keep_lease(supervisor: Pid, lease: &Lease, charge: &Charge) {
     while ends_before(lease, supervisor) {
         let until_ms = lease.page.until_ms();
-        let is_overdue = since_boot_ms() >= until_ms.saturating_add(lease::FREEZE_WITHIN_MS);
+        let is_overdue = since_boot_ms() >= until_ms.saturating_add(FREEZE_WITHIN_MS);
         if !lease.freezes || (is_overdue && lease.page.condemn(until_ms)) {
             return end_beside(supervisor, lease, charge.cgroups.clone());
         }
@@ -138,7 +137,7 @@ fn ends_before(lease: &Lease, supervisor: Pid) -> bool {
 
 /// Kills everything but the supervisor for as long as that lives. If it hangs, it records the exit when it wakes up.
 fn end_beside(supervisor: Pid, lease: &Lease, mut cgroups: Option<Cgroups>) {
-    let first_ms = lease.page.until_ms().saturating_add(SUPERVISOR_FIRST.as_millis() as u64);
+    let first_ms = lease.page.until_ms().saturating_add(SUPERVISOR_FIRST_MS);
     while since_boot_ms() < first_ms {
         wait(first_ms);
         if !lives(supervisor) {

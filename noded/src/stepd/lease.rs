@@ -15,6 +15,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use muster_dialect::timing::LEASE_MARGIN_MS;
 use muster_model::agent::{AttemptKey, StepKey};
 use rustix::process::{Pid, getpid, getppid};
 use rustix::time::{
@@ -31,10 +32,6 @@ use crate::step_protocol::messages::Launch;
 
 /// Without a timer that counts suspension, the clock is read this often.
 pub(super) const LOOK_AGAIN: Duration = Duration::from_millis(100);
-/// A leader waits this long and a tenth of the lease before it starts a job again. A kill after this time is late.
-const LATE_AFTER_MS: u64 = 2_000;
-/// A step that is not frozen so long after the end of its lease is killed, ms. That kill is not late yet.
-pub(super) const FREEZE_WITHIN_MS: u64 = 1_200;
 
 /// The lease of one step.
 #[derive(Clone)]
@@ -95,7 +92,7 @@ impl Lease {
         if self.page.is_frozen() {
             return None;
         }
-        Some(self.page.kill_delay_ms(since_boot_ms())).filter(|delay_ms| *delay_ms > LATE_AFTER_MS)
+        Some(self.page.kill_delay_ms(since_boot_ms())).filter(|delay_ms| *delay_ms > LEASE_MARGIN_MS)
     }
 }
 

@@ -13,18 +13,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
+use muster_dialect::timing::{WATCHDOG_FEED_MS, watchdog_grace_ms, watchdog_timeout_s};
 use nix::libc::{self, c_int};
 use tracing::{error, info, warn};
 
 use super::context::Context;
 use crate::host::since_boot_ms;
-
-/// Between two writes. Steps end with the lease, and the writes must resume before the reset.
-const FEED_EVERY: Duration = Duration::from_millis(500);
-/// The time-out is this part of the lease.
-const TIMEOUT_PART: u32 = 10;
-/// The reset comes so long after the end of the lease, plus a twentieth of the lease. The leader waits for a tenth.
-const GRACE_MS: u64 = 2_000;
 
 /// `WDIOF_MAGICCLOSE`
 const MAGIC_CLOSE: u32 = 0x0100;
@@ -45,7 +39,7 @@ pub struct WatchdogSettings {
 impl WatchdogSettings {
     /// Whether a write at `now_ms` keeps the reset early enough. `lease_until_ms`: `None` if no step depends on a lease.
     fn may_feed(&self, timeout_ms: u64, now_ms: u64, lease_until_ms: Option<u64>) -> bool {
-        let grace_ms = GRACE_MS + u64::from(self.lease_s) * 1_000 / 20;
+        let grace_ms = watchdog_grace_ms(self.lease_s);
         lease_until_ms.is_none_or(|until_ms| now_ms + timeout_ms <= until_ms.saturating_add(grace_ms))
     }
 }
@@ -78,7 +72,7 @@ impl Watchdog {
             loop {
                 let fed = feed(&mut device, context.settings().watchdog.as_ref(), context.lease_of_steps_ms());
                 context.watchdog.set(fed.err().map(|why| format!("WatchdogDevice: {why}")));
-                if stopped.recv_timeout(FEED_EVERY) != Err(RecvTimeoutError::Timeout) {
+                if stopped.recv_timeout(Duration::from_millis(WATCHDOG_FEED_MS)) != Err(RecvTimeoutError::Timeout) {
                     return;
                 }
             }
@@ -117,7 +111,7 @@ impl Device {
     fn open(settings: &WatchdogSettings) -> io::Result<Self> {
         let named = |why: &dyn std::fmt::Display| io::Error::other(format!("{}: {why}", settings.device));
         let file = File::options().write(true).open(&settings.device).map_err(|why| named(&why))?;
-        let mut timeout_s = (settings.lease_s / TIMEOUT_PART).cast_signed();
+        let mut timeout_s = watchdog_timeout_s(settings.lease_s).cast_signed();
         // SAFETY: WDIOC_SETTIMEOUT reads and writes one int.
         unsafe { set_timeout(file.as_raw_fd(), &raw mut timeout_s) }.map_err(|why| match why {
             // Nothing may be written to a file that is no watchdog.

@@ -11,6 +11,7 @@
 //! effect. Attempts from an older epoch are not proven dead, because they may have no lease.
 
 use muster_dialect::conf::Proof;
+use muster_dialect::timing::proof_wait_ms;
 use muster_proto::durable::{KnownAttempt, NodeBase, NodePhase, ProveNodeDead};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
@@ -22,10 +23,6 @@ use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::node_is_over;
 use crate::cluster::tables::node::Node;
 
-/// Time for SIGKILL to take effect, and for supervisors that are late, ms.
-const MARGIN_MS: u64 = 2_000;
-/// A further margin, as a part of the lease: clocks may run at different speeds, and larger nodes have longer leases.
-const MARGIN_PART: u64 = 10;
 /// Beginning of the drain reason of a node on which work has outlived its lease. A boot lifts the drain.
 pub(crate) const OUTLIVED: &str = "Outlived its lease";
 
@@ -145,7 +142,7 @@ impl Cluster {
             Proof::Lease | Proof::Witness if node.row.lease_ms == 0 => None,
             Proof::Lease | Proof::Witness => {
                 let lease_ms = node.row.lease_ms.max(self.lease_wanted_ms());
-                Some(lease_ms.saturating_add(MARGIN_MS).saturating_add(lease_ms / MARGIN_PART))
+                Some(proof_wait_ms(lease_ms))
             }
         }
     }
