@@ -1,4 +1,5 @@
-//! The safety argument of docs/adr/0041: real agents and the leader's rule, with any partitions, delays and restarts.
+//! The safety argument of docs/internals/protocols.md: real agents and the leader's rule, with any partitions, delays
+//! and restarts.
 
 use std::collections::BTreeMap;
 
