@@ -104,6 +104,21 @@ part_hosts() { scenarios/site/run; }
 # bridge: the tests and the linter of the bridge
 part_bridge() { deploy/check-bridge lint; }
 
+# endurance: two storms of ten minutes with new seeds. It runs only if it is named
+part_endurance() {
+  local first=${MUSTER_FIRST_SEED:-$SRANDOM} seed failed=0
+  # Only one of the two sites has fencing, and only one has cgroups.
+  for seed in "$first" $((first ^ 5)); do
+    endurance/endurance.py storm --seed "$seed" --seconds 600
+    case $? in
+      0) ;;
+      77) echo "not tried: endurance: it needs root, ip, nft and munged" && return ;;
+      *) failed=1 ;;
+    esac
+  done
+  return $failed
+}
+
 # The tests alone would not build the shared libraries. The examples are benchmarks, which clippy compiles.
 build_all() { rust_tests --no-run --tests && cargo build --locked --profile checked -p muster-drmaa -p muster-pmi -p muster-nss; }
 
