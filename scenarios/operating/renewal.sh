@@ -24,6 +24,8 @@ shorten() {
     fail "a certificate" "$(cat "$WORK/openssl")"
 }
 lasts_long() { openssl x509 -checkend $((300 * 86400)) -in "$DIR/hosts/$1/home/pki/$2/cert.pem" >/dev/null; }
+serial() { openssl x509 -noout -serial -in "$DIR/hosts/$1/home/pki/$2/cert.pem"; }
+first_serial=$(serial c1 replica)
 
 shorten n1 node 2
 advised 'warning certificates n1: expires in 1 days' \
@@ -43,6 +45,7 @@ shorten c1 replica 0
 on c1 systemctl restart muster-controller.service
 eventually 20 lasts_long c1 replica || fail "a renewed certificate" "$(cat "$DIR/log/c1.out")"
 await_service n1
+[ "$(serial c1 replica)" != "$first_serial" ] || fail "a new serial number for the same key" "$first_serial"
 
 # Strict programs accept the renewed certificates too.
 for own in c1/home/pki/replica n1/home/pki/node; do

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
-    PKCS_ECDSA_P256_SHA256, PublicKeyData, SanType, SignatureAlgorithm, date_time_ymd,
+    PKCS_ECDSA_P256_SHA256, PublicKeyData, SanType, SerialNumber, SignatureAlgorithm, date_time_ymd,
 };
+use ring::rand::{SecureRandom, SystemRandom};
 use sha2::{Digest, Sha256};
 use thiserror::Error;
 
@@ -26,6 +27,8 @@ pub const MEMBER_DAYS: u64 = 365;
 const EARLY_S: u64 = 3600;
 /// A controller's certificate begins at most so many days before it is made. Apple's browsers refuse one of more than 825 days.
 const BACKDATED_DAYS_MAX: u64 = 400;
+/// With the sign that DER may add, this stays within the 20 bytes of RFC 5280, section 4.1.2.2.
+const SERIAL_NUMBER_BYTES: usize = 16;
 /// An uncompressed point of P-256 has this length and this first byte.
 const POINT: (usize, u8) = (65, 4);
 
@@ -191,7 +194,7 @@ impl Authority {
         // The cross certificates of later authorities will stand between this one and a member.
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.use_authority_key_identifier_extension = true;
-        set_validity(&mut params, certificate.begins_s, certificate.ends_s);
+        set_dates_and_serial(&mut params, certificate.begins_s, certificate.ends_s)?;
         let cross_certificate = params.signed_by(&key.0, &self.issuer)?.der().to_vec();
         Ok(Successor { key, certificate, cross_certificate })
     }
@@ -230,7 +233,7 @@ impl Authority {
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
         params.use_authority_key_identifier_extension = true;
         let ends_s = (now_s + days * DAY_S).min(self.own.ends_s);
-        set_validity(&mut params, self.begins_s(now_s).max(since_s), ends_s);
+        set_dates_and_serial(&mut params, self.begins_s(now_s).max(since_s), ends_s)?;
         Ok(params.signed_by(key, &self.issuer)?.pem() + &self.cross_certificates(ends_s))
     }
 
@@ -274,7 +277,7 @@ pub struct Successor {
 
 fn self_signed(cluster: &str, key: &KeyPair, begins_s: u64, ends_s: u64) -> Result<Certificate, IssueError> {
     let mut params = own_params(cluster, key);
-    set_validity(&mut params, begins_s, ends_s);
+    set_dates_and_serial(&mut params, begins_s, ends_s)?;
     Ok(Certificate::of(params.self_signed(key)?.der()).ok_or(rcgen::Error::CouldNotParseCertificate)?)
 }
 
@@ -293,8 +296,13 @@ fn own_params(cluster: &str, key: &KeyPair) -> CertificateParams {
     params
 }
 
-fn set_validity(params: &mut CertificateParams, begins_s: u64, end_s: u64) {
+/// The serial number is random. rcgen would derive it from the key, which a renewal keeps.
+fn set_dates_and_serial(params: &mut CertificateParams, begins_s: u64, end_s: u64) -> Result<(), IssueError> {
     let epoch = date_time_ymd(1970, 1, 1);
     params.not_before = epoch + Duration::from_secs(begins_s);
     params.not_after = epoch + Duration::from_secs(end_s);
+    let mut serial_number = [0; SERIAL_NUMBER_BYTES];
+    SystemRandom::new().fill(&mut serial_number).map_err(|_| rcgen::Error::RingUnspecified)?;
+    params.serial_number = Some(SerialNumber::from_slice(&serial_number));
+    Ok(())
 }
