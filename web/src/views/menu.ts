@@ -46,7 +46,7 @@ export const MENU: Record<string, Entry[]> = {
   ],
   Resources: [
     { path: "nodes", title: "Nodes", View: Nodes, Detail: NodeDetail, icon: "M2 2h12v5H2zM2 9h12v5H2z" },
-    { path: "timeline", title: "Time line", View: Timeline, icon: "M2 4h6M5 8h7M9 12h5" },
+    { path: "timeline", title: "Timeline", View: Timeline, icon: "M2 4h6M5 8h7M9 12h5" },
     { path: "reservations", title: "Reservations", View: Reservations, icon: "M2 4h12v10H2zM2 7h12M5 2v2m6-2v2" },
   ],
   Accounting: [

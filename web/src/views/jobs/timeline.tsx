@@ -50,7 +50,7 @@ export function Timeline() {
   ];
   return (
     <div class="stack timeline">
-      <Heading title="Time line">
+      <Heading title="Timeline">
         <Search name="partition" label="Partition" />
         <Select
           name="state"
