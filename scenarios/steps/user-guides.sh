@@ -51,3 +51,6 @@ follow waiting
 expect_match '.*begin time.*\(BeginTime\).*' "$OUT"
 transcript waiting 'Jobs that repeat'
 await 15 '' squeue -h
+must as alice sacctmgr -i modify account dev set GrpTRESMins=cpu=60000
+must as alice sacctmgr -i modify user alice set MaxJobs=20 MaxWall=1-0
+VARYING='s/cpu=[0-9]+,mem=.*/USED/' transcript waiting 'Your limits and budget'
