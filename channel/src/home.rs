@@ -13,6 +13,7 @@
 //! controller.state                 where the state of this host's controller is, once it is a member
 //! controller.root                  the settings that this host's controller acts on as root
 //! moved                            the name of this node, after `muster node move-in`
+//! moving                           the same, from the start of that command until it has succeeded
 //! had_tls                          sackd has run with TLS
 //! ```
 //!
@@ -85,6 +86,11 @@ impl Home {
     /// The file that says that this node has come from Slurm.
     pub fn moved(&self) -> PathBuf {
         self.0.join("moved")
+    }
+
+    /// The file that says that a move from Slurm has begun, and has not finished.
+    pub fn moving(&self) -> PathBuf {
+        self.0.join("moving")
     }
 
     /// slurm.conf of the copy.

@@ -23,6 +23,7 @@ fn main() -> ExitCode {
         Some("gpu-libraries") => muster_noded::devices::serve_gpu_libraries(),
         Some("load-pmix") => muster_noded::load_pmix(),
         Some("pam") => daemon::pam(),
+        Some("remains") => daemon::remains(&arguments[2..]),
         Some("sackd") => daemon::sackd(&arguments[2..]),
         _ if arguments.first().is_some_and(|name| Path::new(name).ends_with("sackd")) => daemon::sackd(&arguments[1..]),
         _ => daemon::main(),

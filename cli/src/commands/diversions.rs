@@ -76,13 +76,18 @@ pub(super) fn add(paths: &[PathBuf]) -> io::Result<()> {
     Ok(())
 }
 
-/// Undoes [`add`].
+/// Undoes [`add`], also one that was interrupted.
 pub(super) fn remove() -> io::Result<()> {
     if !exist() {
         return Ok(());
     }
-    for usual in usual_paths().filter(|usual| diverted(usual).exists()) {
-        if is_musters(&usual) {
+    for usual in usual_paths() {
+        // A diversion is also recorded while Slurm's file has not been renamed yet, or is not installed.
+        let true_name = run("dpkg-divert", &["--truename".as_ref(), usual.as_ref()])?;
+        if Path::new(&true_name) != diverted(&usual) {
+            continue;
+        }
+        if is_musters(&usual) && diverted(&usual).exists() {
             fs::remove_file(&usual)?;
         }
         divert(&["--rename", "--remove"], &usual)?;
@@ -109,13 +114,13 @@ fn divert(action: &[&str], usual: &Path) -> io::Result<()> {
     let mut words: Vec<&OsStr> = vec![OWNER.as_ref(), "--divert".as_ref(), target.as_ref()];
     words.extend(action.iter().map(OsStr::new));
     words.push(usual.as_ref());
-    run("dpkg-divert", &words)
+    run("dpkg-divert", &words).map(drop)
 }
 
-fn run(program: &str, words: &[&OsStr]) -> io::Result<()> {
+fn run(program: &str, words: &[&OsStr]) -> io::Result<String> {
     let output = Command::new(program).args(words).stdin(Stdio::null()).output()?;
     if output.status.success() {
-        return Ok(());
+        return Ok(String::from_utf8_lossy(&output.stdout).trim_end().to_owned());
     }
     Err(io::Error::other(String::from_utf8_lossy(&output.stderr).trim_end().to_owned()))
 }

@@ -363,14 +363,18 @@ impl Configuration {
     }
 }
 
-/// The copy if it has just been fetched, else `-f`, `SLURM_CONF` or the default.
+/// The copy if it has just been fetched, else [`local_slurm_conf`].
 pub(super) fn slurm_conf(flags: &Flags) -> Result<PathBuf> {
-    let home = muster_channel::Home::of_host();
     if super::joined::fetch(flags)? {
-        return Ok(home.conf_copy());
+        return Ok(muster_channel::Home::of_host().conf_copy());
     }
+    local_slurm_conf(flags)
+}
+
+/// `-f`, `SLURM_CONF` or the default.
+pub(super) fn local_slurm_conf(flags: &Flags) -> Result<PathBuf> {
     let path = flags.config.clone().or_else(|| std::env::var_os("SLURM_CONF").map(PathBuf::from));
-    Ok(std::path::absolute(path.unwrap_or_else(|| home.slurm_conf()))?)
+    Ok(std::path::absolute(path.unwrap_or_else(|| muster_channel::Home::of_host().slurm_conf()))?)
 }
 
 /// Relative names of prologs and epilogs begin in the directory of slurm.conf. A name that matches nothing there stays,

@@ -11,6 +11,7 @@ mod late_host;
 mod log;
 mod pam;
 mod protection;
+mod remains;
 mod restart;
 mod run;
 mod sackd;
@@ -20,5 +21,6 @@ mod sockets;
 mod trials;
 
 pub(crate) use pam::main as pam;
+pub(crate) use remains::main as remains;
 pub(crate) use run::main;
 pub(crate) use sackd::main as sackd;

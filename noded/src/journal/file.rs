@@ -48,10 +48,7 @@ impl FileJournal {
             file.write_all(MAGIC)?;
             file.sync_all()?;
         } else if !bytes.starts_with(MAGIC) {
-            return Err(io::Error::new(
-                io::ErrorKind::InvalidData,
-                format!("{} {}", path.display(), what_it_is(&bytes)),
-            ));
+            return Err(unreadable(path, &bytes));
         } else {
             let (_, end) = parse(&bytes);
             // Setting the same length would give up the room behind it.
@@ -60,6 +57,15 @@ impl FileJournal {
             }
         }
         Ok(Self { path: path.to_owned(), file: Mutex::new(file), room: 0 })
+    }
+
+    /// Reads a journal that a daemon may be writing, and changes nothing.
+    pub(crate) fn read(path: &Path) -> io::Result<Loaded> {
+        let bytes = fs::read(path)?;
+        if !bytes.starts_with(MAGIC) && !MAGIC.starts_with(&bytes) {
+            return Err(unreadable(path, &bytes));
+        }
+        Ok(parse(&bytes).0)
     }
 
     /// Keeps disk space for this journal from now on, so that it can be written and compacted while others fill the
@@ -90,6 +96,10 @@ impl FileJournal {
     fn file(&self) -> MutexGuard<'_, File> {
         self.file.lock().expect("no holder of this lock panics")
     }
+}
+
+fn unreadable(path: &Path, bytes: &[u8]) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, format!("{} {}", path.display(), what_it_is(bytes)))
 }
 
 /// Describes a file that does not begin with [`MAGIC`].

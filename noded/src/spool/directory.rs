@@ -10,7 +10,7 @@ use thiserror::Error;
 use super::lock::Lock;
 use super::{format, step_directory};
 
-const JOURNAL: &str = "journal";
+pub(super) const JOURNAL: &str = "journal";
 const ID_BYTES: usize = 16;
 const KEY_BYTES: usize = 32;
 

@@ -19,6 +19,7 @@ mod format;
 mod in_place;
 mod lock;
 mod login;
+mod remains;
 
 pub(crate) mod exit_record;
 pub(crate) mod lease_file;
@@ -32,3 +33,4 @@ pub(crate) mod step_socket;
 
 pub use directory::{Spool, SpoolError};
 pub use login::{LoginJob, LoginRefused, admit_login};
+pub use remains::Remains;

@@ -17,15 +17,25 @@ use crate::commands::diversions::{DIVERTED, USUAL, is_musters};
 use crate::connect::{block_on, os_error};
 
 /// Longer than the commands of both systems wait for a controller.
-const ANSWER_WITHIN: Duration = Duration::from_secs(120);
+pub(super) const ANSWER_WITHIN: Duration = Duration::from_secs(120);
 
 pub(super) struct System {
-    pub(super) name: &'static str,
+    name: &'static str,
     /// With this reason, it leaves a node to the other system.
     reason: &'static str,
     /// The folder of its commands. `None`: this program has them.
     folder: Option<PathBuf>,
     conf: Option<OsString>,
+    /// For each command.
+    timeout: Duration,
+}
+
+/// A node that gets no further jobs from a system.
+pub(super) struct Drained {
+    /// The reason of a broken node.
+    pub(super) fault: Option<String>,
+    /// The jobs that the system still has there. A job is listed until its epilog has ended.
+    pub(super) jobs: Vec<String>,
 }
 
 /// What a system says about a node.
@@ -59,7 +69,8 @@ impl From<CommandError> for String {
 
 impl System {
     pub(super) fn muster() -> Self {
-        Self { name: "Muster", reason: LEFT_TO_SLURM, folder: None, conf: Some(Home::of_host().conf_copy().into()) }
+        let conf = Some(Home::of_host().conf_copy().into());
+        Self { name: "Muster", reason: LEFT_TO_SLURM, folder: None, conf, timeout: ANSWER_WITHIN }
     }
 
     pub(super) fn slurm() -> Result<Self, CommandError> {
@@ -70,7 +81,34 @@ impl System {
         let folder = folders.find(|folder| is_slurms(folder.join("scontrol"))).ok_or(CommandError::NoSlurm)?;
         let conf = std::env::var_os("SLURM_CONF").filter(|path| Path::new(path) != Home::of_host().conf_copy());
         let conf = conf.or_else(|| renamed_conf().map(Into::into));
-        Ok(Self { name: "Slurm", reason: LEFT_TO_MUSTER, folder: Some(folder), conf })
+        Ok(Self { name: "Slurm", reason: LEFT_TO_MUSTER, folder: Some(folder), conf, timeout: ANSWER_WITHIN })
+    }
+
+    pub(super) fn with_timeout(self, timeout: Duration) -> Self {
+        Self { timeout, ..self }
+    }
+
+    /// Drains the node for a move. A broken node keeps its reason, which the other system has yet to learn.
+    pub(super) fn drain_for_move(&self, node: &str) -> Result<Drained, CommandError> {
+        let fault = match self.service_of(node)? {
+            Service::In => {
+                self.leave(node)?;
+                None
+            }
+            Service::Left => None,
+            Service::Broken(reason) => Some(reason),
+        };
+        let listed = self.run(&["squeue", "--all", "--noheader", "--nodelist", node, "--format", "%i"])?;
+        Ok(Drained { fault, jobs: listed.lines().map(str::to_owned).collect() })
+    }
+
+    /// Takes the node from the other system. A broken node stays out of service.
+    pub(super) fn take(&self, node: &str, fault: Option<&str>) -> Result<(), CommandError> {
+        match (fault, self.service_of(node)?) {
+            (Some(reason), _) => self.drain(node, reason),
+            (None, Service::Left) => self.resume(node),
+            (None, Service::In | Service::Broken(_)) => Ok(()),
+        }
     }
 
     pub(super) fn service_of(&self, node: &str) -> Result<Service, CommandError> {
@@ -89,19 +127,13 @@ impl System {
         self.drain(node, self.reason)
     }
 
-    pub(super) fn drain(&self, node: &str, reason: &str) -> Result<(), CommandError> {
+    fn drain(&self, node: &str, reason: &str) -> Result<(), CommandError> {
         self.run(&["scontrol", "update", &format!("NodeName={node}"), "State=DRAIN", &format!("Reason={reason}")])
             .map(drop)
     }
 
-    pub(super) fn resume(&self, node: &str) -> Result<(), CommandError> {
+    fn resume(&self, node: &str) -> Result<(), CommandError> {
         self.run(&["scontrol", "update", &format!("NodeName={node}"), "State=RESUME"]).map(drop)
-    }
-
-    /// A job is listed until its epilog has ended.
-    pub(super) fn jobs_on(&self, node: &str) -> Result<Vec<String>, CommandError> {
-        let listed = self.run(&["squeue", "--all", "--noheader", "--nodelist", node, "--format", "%i"])?;
-        Ok(listed.lines().map(str::to_owned).collect())
     }
 
     /// Whether it would call its `SuspendProgram` for the node, as Slurm does for a drained one too.
@@ -118,25 +150,32 @@ impl System {
     }
 
     fn run(&self, words: &[&str]) -> Result<String, CommandError> {
-        let program = self.folder.as_ref().map_or_else(|| "/proc/self/exe".into(), |folder| folder.join(words[0]));
-        let mut command = Command::new(&program);
+        let program: PathBuf =
+            self.folder.as_ref().map_or_else(|| "/proc/self/exe".into(), |folder| folder.join(words[0]));
+        let mut command = Command::new(program);
         // Variables such as SQUEUE_USERS would hide jobs.
-        command.arg0(words[0]).args(&words[1..]).env_clear().stdin(Stdio::null()).kill_on_drop(true);
+        command.arg0(words[0]).args(&words[1..]).env_clear();
         command.envs(self.conf.iter().map(|path| ("SLURM_CONF", path)));
         for name in ["LD_LIBRARY_PATH", "MUSTER_HOME", "SLURM_CONF_SERVER"] {
             command.envs(std::env::var_os(name).map(|value| (name, value)));
         }
-        let line = format!("{}'s {}", self.name, words.join(" "));
-        let Ok(output) = block_on(async { timeout(ANSWER_WITHIN, command.output()).await }) else {
-            return Err(CommandError::NoAnswer { line });
-        };
-        let output = output.map_err(|cause| CommandError::NotStarted { program, cause })?;
-        if !output.status.success() {
-            let stderr = String::from_utf8_lossy(&output.stderr).trim_end().to_owned();
-            return Err(CommandError::Failed { line, stderr });
-        }
-        Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+        output_of(command, format!("{}'s {}", self.name, words.join(" ")), self.timeout)
     }
+}
+
+/// The standard output of a command that succeeds in time. `line` names it in errors.
+pub(super) fn output_of(mut command: Command, line: String, limit: Duration) -> Result<String, CommandError> {
+    command.stdin(Stdio::null()).kill_on_drop(true);
+    let Ok(output) = block_on(async { timeout(limit, command.output()).await }) else {
+        return Err(CommandError::NoAnswer { line });
+    };
+    let output =
+        output.map_err(|cause| CommandError::NotStarted { program: command.as_std().get_program().into(), cause })?;
+    if !output.status.success() {
+        let stderr = String::from_utf8_lossy(&output.stderr).trim_end().to_owned();
+        return Err(CommandError::Failed { line, stderr });
+    }
+    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
 /// The guide of 0.4.0 has renamed Slurm's file on a node that moved.

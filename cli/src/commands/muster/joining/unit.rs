@@ -15,8 +15,12 @@ pub(super) const RENEW: Unit = Unit("muster-renew.timer");
 impl Unit {
     /// False also where systemd does not run.
     pub(super) fn is_installed(self) -> bool {
-        systemctl(&["show", "--property=LoadState", "--value", self.0])
-            .is_ok_and(|it| it.stdout.trim_ascii() == b"loaded")
+        self.has_load_state("loaded")
+    }
+
+    /// A mask hides whether the unit is installed.
+    pub(super) fn is_masked(self) -> bool {
+        self.has_load_state("masked")
     }
 
     /// Starts it, now and at each boot. `anew`: also if it runs, because its files have changed.
@@ -46,6 +50,11 @@ impl Unit {
     pub(super) fn is_own(self) -> bool {
         let is_named = |it: Output| it.stdout.trim_ascii() == self.0.as_bytes();
         self.is_installed() && systemctl(&["show", "--property=Id", "--value", self.0]).is_ok_and(is_named)
+    }
+
+    fn has_load_state(self, state: &str) -> bool {
+        systemctl(&["show", "--property=LoadState", "--value", self.0])
+            .is_ok_and(|it| it.stdout.trim_ascii() == state.as_bytes())
     }
 
     fn change(self, words: &[&str]) -> Result<(), String> {
