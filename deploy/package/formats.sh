@@ -6,7 +6,10 @@ after_install() {
   [ "$1" != muster ] || cat "$ROOT/deploy/package/create-user"
   echo '[ ! -d /run/systemd/system ] || systemctl daemon-reload || true'
 }
-before_removal() { echo "systemctl disable --now ${UNIT[$1]} 2>/dev/null || systemctl disable ${UNIT[$1]} 2>/dev/null || true"; }
+before_removal() {
+  [[ $1 != muster && $1 != muster-node ]] || cat "$ROOT/deploy/package/refuse-if-moved"
+  echo "systemctl disable --now ${UNIT[$1]} 2>/dev/null || systemctl disable ${UNIT[$1]} 2>/dev/null || true"
+}
 
 has_units() { [ -d "$WORK/$1/usr/lib/systemd" ]; }
 
