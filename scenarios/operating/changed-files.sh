@@ -11,8 +11,6 @@ prepare_files() {
 start_site plain MaxJobCount=100
 await_comparisons
 partitions() { sinfo -h -o %R | sort -u | one_line; }
-waits() { await 10 "*$1, for * changed files are not in force: $2*muster config apply*" muster status; }
-is_quiet() { ! muster status | grep -q 'the activation'; }
 
 # Only a file that has changed is sent, and only the setting that it changes is reset.
 must scontrol update PartitionName=long State=DOWN MaxTime=7
@@ -64,7 +62,7 @@ expect 'debug / long' "$(partitions)"
 must muster config rollback 5
 sed -i /=short/d "$DIR/c3/more.conf"
 restart_controller c3
-waits c3 '* has the text of version 6'
+waits c3 'the change removes partitions, and no majority'
 for name in c1 c2; do : >"$DIR/$name/fence.conf"; done
 restart_controller c1
 waits c1 'the change removes all fence agents'

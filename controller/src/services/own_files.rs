@@ -8,7 +8,7 @@ use tokio::sync::{Notify, mpsc, oneshot};
 /// Nothing is set in a controller without files of its own.
 #[derive(Default)]
 pub(crate) struct OwnFilesLink {
-    /// The path of slurm.conf. It is set when the files of the start have been judged.
+    /// The path of slurm.conf. It is set when the files of the start have been recorded.
     pub(crate) path: OnceLock<PathBuf>,
     pub(crate) new_version: Notify,
     /// Each sender is dropped after the next look at `job_submit.lua`.

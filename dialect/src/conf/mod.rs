@@ -25,6 +25,7 @@ mod config;
 mod controllers;
 mod cpus;
 mod diagnostics;
+mod dropped;
 mod dynamic;
 mod energy;
 pub mod extensions;

@@ -3,10 +3,7 @@
 //! Files do not say which version they were edited from. So the versions are searched, newest first, for one that the
 //! files are known to descend from. Each newer version whose change the files take back counts as undone.
 
-use std::collections::BTreeSet;
-
 use super::statements::{Setting, Statements};
-use crate::hostlist;
 
 /// Where the files of a version came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -63,21 +60,16 @@ impl Statements {
     /// Whether the line of `setting` is absent only because a new line names its nodes: `n[1-8]` has become `n[1-9]`.
     fn regroups(&self, setting: &Setting, history: &[PastVersion]) -> bool {
         let line = Setting { key: String::new(), ..setting.clone() };
-        let nodes = nodes_of(&line);
+        let nodes = line.nodes();
         let is_new = |own: &&Setting| history.iter().all(|version| version.statements.value(own).is_none());
         let mut new_lines = self.0.keys().filter(|own| own.file == line.file && own.key.is_empty()).filter(is_new);
-        !nodes.is_empty() && self.value(&line).is_none() && new_lines.any(|own| !nodes_of(own).is_disjoint(&nodes))
+        !nodes.is_empty() && self.value(&line).is_none() && new_lines.any(|own| !own.nodes().is_disjoint(&nodes))
     }
 
     fn part(&self, settings: &[&Setting]) -> Self {
         let found = settings.iter().filter_map(|setting| self.0.get_key_value(setting));
         Self(found.map(|(setting, written)| (setting.clone(), written.clone())).collect())
     }
-}
-
-fn nodes_of(setting: &Setting) -> BTreeSet<String> {
-    let list = setting.subject.split(' ').find_map(|pair| pair.strip_prefix("NodeName="));
-    list.and_then(|list| hostlist::parse(list).ok()).into_iter().flatten().collect()
 }
 
 #[cfg(test)]

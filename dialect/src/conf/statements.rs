@@ -12,6 +12,7 @@ use super::include::Library;
 use super::keys;
 use super::lexer::Pair;
 use super::source::{SISTERS, Stored, directory_of};
+use crate::hostlist;
 
 /// Keys of sister files that say what a line is about, beside the first keys of the lines of slurm.conf.
 const SUBJECT_KEYS: [&str; 5] = ["SwitchName", "BlockName", "Name", "Type", "Level"];
@@ -32,6 +33,12 @@ pub(super) struct Setting {
 }
 
 impl Setting {
+    /// The nodes that its line is about.
+    pub(super) fn nodes(&self) -> BTreeSet<String> {
+        let list = self.subject.split(' ').find_map(|pair| pair.strip_prefix("NodeName="));
+        list.and_then(|list| hostlist::parse(list).ok()).into_iter().flatten().collect()
+    }
+
     /// Its row, if it is a global key of slurm.conf.
     fn global_key(&self) -> Option<&'static keys::Key> {
         if self.file.is_empty() && self.subject.is_empty() { keys::global(&self.key) } else { None }
@@ -44,10 +51,18 @@ impl Setting {
 }
 
 /// The values of a setting. A key such as `SlurmctldHost` has several.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, Eq)]
 pub(super) struct Written {
     key: String,
-    values: Vec<String>,
+    pub(super) values: Vec<String>,
+    /// How many earlier values a later one has replaced. Equality ignores it.
+    pub(super) replaced: usize,
+}
+
+impl PartialEq for Written {
+    fn eq(&self, other: &Self) -> bool {
+        self.key == other.key && self.values == other.values
+    }
 }
 
 impl Statements {
@@ -65,7 +80,7 @@ impl Statements {
         for (path, text) in files.iter().filter(|file| !with_settings.contains(file)) {
             let file = path.strip_prefix(directory_of(root)).unwrap_or(path).to_owned();
             let whole = Setting { file, subject: String::new(), key: String::new() };
-            all.0.insert(whole, Written { key: String::new(), values: text.lines().map(str::to_owned).collect() });
+            all.0.insert(whole, Written { values: text.lines().map(str::to_owned).collect(), ..Written::default() });
         }
         all
     }
@@ -164,9 +179,10 @@ impl Statements {
             let is_again_on_line = !keys_of_line.insert(setting.key.clone());
             // Several lines may have one subject, as `NodeName=DEFAULT` or `Name=gpu`, and each of them counts.
             let replaces = if subject.is_empty() { !setting.adds_up() } else { is_again_on_line };
-            let written = self.0.entry(setting).or_insert(Written { key: pair.key, values: Vec::new() });
-            if replaces {
+            let written = self.0.entry(setting).or_insert(Written { key: pair.key, ..Written::default() });
+            if replaces && !written.values.is_empty() {
                 written.values.pop();
+                written.replaced += 1;
             }
             written.values.push(pair.value);
         }

@@ -1,19 +1,27 @@
 //! The rule for a restart, as a compare-and-swap:
 //!
-//! > A changed file counts only if it replaces, on its host, the text that is in force, and has never been in force itself.
+//! > A changed file counts only if it replaces, on its host, the text that is in force. If it drops something or returns to an
+//! > earlier text, a majority of the controllers must have it as an edit that is not yet sent.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_dialect::conf::{self, Config, Parsed, Source, directory_of};
+use muster_dialect::conf::{self, Config, Source, Statements, directory_of};
 use muster_proto::durable::{ConfigFiles, ConfigRow};
 use sha2::{Digest, Sha256};
+
+use crate::config;
 
 /// Stands in a record for a text on which no edit can build, because it is not the one in force.
 const OUTDATED: &str = "outdated";
 
-/// By path, the digest of the last text that was in force while this host had it, or else of the first one that was seen.
+/// What a host remembers of its files.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Record(pub(super) BTreeMap<String, String>);
+pub(super) struct Record {
+    /// By path, the digest of the last text that was in force while this host had it, or else of the first one that was seen.
+    pub(super) bases: BTreeMap<String, String>,
+    /// The paths that have had an earlier text at a start since then. A further edit builds on that text.
+    pub(super) returned: BTreeSet<String>,
+}
 
 /// The files of a host, and those of their paths whose text differs from the record.
 pub(super) struct Edits<'a> {
@@ -27,67 +35,109 @@ pub(super) struct Edits<'a> {
 pub(super) enum Obstacle {
     #[error("the text that {0} had before is not the one in force")]
     OtherBase(String),
-    #[error("{0} has the text of version {1}, which was replaced")]
-    WasInForce(String, u64),
+    #[error("it has the text of version {0}, which was replaced")]
+    OldCopy(u64),
+    #[error("{0}")]
+    Invalid(String),
     #[error("the change removes all {0}")]
     RemovesAll(&'static str),
-    #[error("the change removes {0}, and no majority of the controllers has these files")]
-    NoMajority(&'static str),
+    #[error("{0}, and no majority of the controllers has the same unsent edit")]
+    NoMajority(Doubt),
     #[error("at this feature level, a new version would reset what scontrol has changed ({0})")]
     WouldReset(String),
+    /// The leader has refused the new version.
     #[error("{0}")]
     Refused(String),
 }
 
+/// Why one host is not trusted with a change. A full disk leaves a short file, and an old image an earlier one.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum Doubt {
+    #[error("{0} has the text of version {1}, which was replaced")]
+    EarlierText(String, u64),
+    #[error("{0} was edited after its return to an earlier text")]
+    EarlierBase(String),
+    #[error("the change removes {0}")]
+    Removes(&'static str),
+    #[error("the change drops a setting of {0}")]
+    DropsKey(String),
+}
+
 impl Record {
     pub(super) fn of(own: &ConfigFiles) -> Self {
-        Self(own.iter().map(|(path, text)| (path.to_owned(), digest_of(text))).collect())
+        let bases = own.iter().map(|(path, text)| (path.to_owned(), digest_of(text))).collect();
+        Self { bases, returned: BTreeSet::new() }
     }
 
-    /// Records the files that are as in force. An edit that was not sent keeps the record of the text before it.
-    pub(super) fn follow(&mut self, own: &ConfigFiles, in_force: &ConfigFiles) {
-        for (path, digest) in Self::of(own).0 {
+    /// Records the files that are as in force, and those that have returned to a text of the `history`.
+    /// An edit that was not sent keeps the record of the text before it.
+    pub(super) fn follow(&mut self, own: &ConfigFiles, in_force: &ConfigFiles, history: &[ConfigRow]) {
+        for (path, digest) in Self::of(own).bases {
             if digest_in(in_force, own, &path).as_ref() == Some(&digest) {
-                self.0.insert(path, digest);
+                self.returned.remove(&path);
+                self.bases.insert(path, digest);
             }
         }
+        let edits = self.edits(own, in_force);
+        self.returned.extend(edits.paths.iter().filter(|path| edits.version_with(path, history).is_some()).cloned());
     }
 
     pub(super) fn mark_outdated(&mut self, path: &str) {
-        self.0.insert(path.to_owned(), OUTDATED.to_owned());
+        self.bases.insert(path.to_owned(), OUTDATED.to_owned());
     }
 
     /// A file that the host lacks is no edit.
     pub(super) fn edits<'a>(&self, own: &'a ConfigFiles, in_force: &'a ConfigFiles) -> Edits<'a> {
-        let edited = own.iter().filter(|(path, text)| self.0.get(*path) != Some(&digest_of(text)));
+        let edited = own.iter().filter(|(path, text)| self.bases.get(*path) != Some(&digest_of(text)));
         Edits { own, in_force, paths: edited.map(|(path, _)| path.to_owned()).collect() }
     }
 }
 
 impl Edits<'_> {
-    /// Applies the rule to each file. They count or wait together.
-    pub(super) fn check(&self, record: &Record, history: &[ConfigRow]) -> Result<(), Obstacle> {
+    /// Applies the rule. The files count or wait together. Returns the version in force with only the edited files replaced,
+    /// and the reason if that needs a majority.
+    pub(super) fn judge(
+        &self,
+        record: &Record,
+        history: &[ConfigRow],
+    ) -> Result<(ConfigFiles, Option<Doubt>), Obstacle> {
         for path in &self.paths {
-            if let Some(version) = self.version_with(path, history) {
-                return Err(Obstacle::WasInForce(path.clone(), version));
-            }
-            if record.0.get(path) != digest_in(self.in_force, self.own, path).as_ref() {
+            if record.bases.get(path) != digest_in(self.in_force, self.own, path).as_ref() {
                 return Err(Obstacle::OtherBase(path.clone()));
             }
         }
-        Ok(())
+        let parsed = conf::parse(self, self.own.root());
+        let Some(new) = &parsed.config else { return Err(Obstacle::Invalid(parsed.errors().join("; "))) };
+        let removed = match config::parse(self.in_force).config {
+            Some(old) => removed_kind(&old, new)?,
+            None => None,
+        };
+        let doubt = removed.map(Doubt::Removes).or_else(|| self.doubt_of_texts(&parsed.files, record, history));
+        Ok((parsed.files.into_iter().collect(), doubt))
+    }
+
+    fn doubt_of_texts(&self, files: &[(String, String)], record: &Record, history: &[ConfigRow]) -> Option<Doubt> {
+        let (old, new) = (Statements::of(&self.in_force.texts()), Statements::of(files));
+        // No controller reports an edit that changes no setting, so it could never get a majority.
+        if old == new {
+            return None;
+        }
+        for path in &self.paths {
+            if let Some(version) = self.version_with(path, history) {
+                return Some(Doubt::EarlierText(path.clone(), version));
+            }
+            if record.returned.contains(path) {
+                return Some(Doubt::EarlierBase(path.clone()));
+            }
+        }
+        old.file_with_dropped_key(&new).map(Doubt::DropsKey)
     }
 
     /// The newest version that has the host's text of this file.
-    pub(super) fn version_with(&self, path: &str, history: &[ConfigRow]) -> Option<u64> {
+    fn version_with(&self, path: &str, history: &[ConfigRow]) -> Option<u64> {
         let digest = text_of(self.own, path).map(digest_of);
         let has_it = |files: &ConfigFiles| digest_in(files, self.own, path) == digest;
         history.iter().rfind(|row| row.files.as_ref().is_some_and(has_it)).map(|row| row.version)
-    }
-
-    /// The version in force, with only the edited files replaced.
-    pub(super) fn new_version(&self) -> Parsed {
-        conf::parse(self, self.own.root())
     }
 }
 
@@ -99,8 +149,8 @@ impl Source for Edits<'_> {
     }
 }
 
-/// The first kind of thing of which `new` lacks some. An empty file is valid, so one host alone is not trusted with that.
-pub(super) fn removed_kind(old: &Config, new: &Config) -> Result<Option<&'static str>, Obstacle> {
+/// The first kind of thing of which `new` lacks some.
+fn removed_kind(old: &Config, new: &Config) -> Result<Option<&'static str>, Obstacle> {
     let mut removed = None;
     for ((kind, before), (_, after)) in removable(old).into_iter().zip(removable(new)) {
         if after.is_empty() && !before.is_empty() {
@@ -172,52 +222,69 @@ mod tests {
         files(directory, setting, "NodeName=n[1-2]", AGENTS)
     }
 
-    /// The new version after a restart, if the host had `before`. The last of `versions` is in force.
-    fn restart(versions: &[ConfigFiles], before: &ConfigFiles, own: &ConfigFiles) -> Result<ConfigFiles, Obstacle> {
+    /// The verdict on the last of a host's `starts`. The last of `versions` is in force.
+    fn restart(versions: &[ConfigFiles], starts: &[ConfigFiles]) -> Result<(ConfigFiles, Option<Doubt>), Obstacle> {
         let row = |(version, files): (u64, &ConfigFiles)| ConfigRow {
             version,
             files: Some(files.clone()),
             ..ConfigRow::default()
         };
         let history: Vec<ConfigRow> = (1..).zip(versions).map(row).collect();
-        let (in_force, mut record) = (versions.last().unwrap(), Record::of(before));
-        record.follow(own, in_force);
-        let edits = record.edits(own, in_force);
-        edits.check(&record, &history)?;
-        Ok(edits.new_version().files.into_iter().collect())
+        let (in_force, mut record) = (versions.last().unwrap(), Record::of(&starts[0]));
+        for own in starts {
+            record.follow(own, in_force, &history);
+        }
+        record.edits(starts.last().unwrap(), in_force).judge(&record, &history)
+    }
+
+    /// The doubt about the last of these settings of slurm.conf, if `KillWait` was 1 in version 1, and is 2 now.
+    fn doubt(starts: &[&str]) -> Result<Option<Doubt>, Obstacle> {
+        let starts: Vec<ConfigFiles> = starts.iter().map(|setting| with("/b", setting)).collect();
+        restart(&[with("/a", "KillWait=1"), with("/a", "KillWait=2")], &starts).map(|(_, doubt)| doubt)
+    }
+
+    fn path() -> String {
+        "/b/slurm.conf".to_owned()
     }
 
     #[test]
     fn only_the_changed_file_of_a_host_is_taken() {
         let stub = |setting| files("/b", setting, "NodeName=n1", "# To do.");
-        assert_eq!(restart(&[with("/a", "")], &stub(""), &stub("KillWait=1")), Ok(with("/b", "KillWait=1")));
+        assert_eq!(restart(&[with("/a", "")], &[stub(""), stub("KillWait=1")]), Ok((with("/b", "KillWait=1"), None)));
     }
 
     #[test]
-    fn an_edit_of_an_outdated_text_and_a_return_to_an_earlier_one_wait() {
-        let versions = [with("/a", ""), with("/a", "KillWait=1")];
-        let path = || "/b/slurm.conf".to_owned();
-        assert_eq!(restart(&versions, &with("/b", ""), &with("/b", "KillWait=2")), Err(Obstacle::OtherBase(path())));
-        let earlier = with("/b", "# written today\r\n");
-        assert_eq!(restart(&versions, &with("/b", "KillWait=1"), &earlier), Err(Obstacle::WasInForce(path(), 1)));
+    fn an_edit_of_an_outdated_text_waits() {
+        assert_eq!(doubt(&["KillWait=1", "KillWait=3"]), Err(Obstacle::OtherBase(path())));
+    }
+
+    #[test]
+    fn a_return_to_an_earlier_text_needs_a_majority_and_so_does_the_edit_after_it() {
+        assert_eq!(doubt(&["KillWait=2", "KillWait=1\n# written today\r\n"]), Ok(Some(Doubt::EarlierText(path(), 1))));
+        assert_eq!(doubt(&["KillWait=2", "KillWait=1", "KillWait=3"]), Ok(Some(Doubt::EarlierBase(path()))));
+        assert_eq!(doubt(&["KillWait=2", "KillWait=1", "KillWait=2", "KillWait=3"]), Ok(None));
+    }
+
+    #[test]
+    fn a_dropped_key_needs_a_majority() {
+        assert_eq!(doubt(&["KillWait=2", ""]), Ok(Some(Doubt::DropsKey("slurm.conf".to_owned()))));
     }
 
     #[test]
     fn changed_files_wait_together() {
         let before = files("/b", "", "NodeName=n1", AGENTS);
         let own = files("/b", "KillWait=1", "NodeName=n[1-3]", AGENTS);
-        assert_eq!(restart(&[with("/a", "")], &before, &own), Err(Obstacle::OtherBase("/b/nodes.conf".to_owned())));
+        assert_eq!(restart(&[with("/a", "")], &[before, own]), Err(Obstacle::OtherBase("/b/nodes.conf".to_owned())));
     }
 
     #[test]
-    fn a_removal_is_found_and_that_of_the_last_one_is_an_obstacle() {
+    fn a_removal_needs_a_majority_and_that_of_the_last_one_a_command() {
         let removed = |nodes, fence| {
-            let parsed = |files: ConfigFiles| crate::config::parse(&files).config.unwrap();
-            removed_kind(&parsed(with("/a", "")), &parsed(files("/a", "", nodes, fence)))
+            restart(&[with("/a", "")], &[with("/a", ""), files("/a", "", nodes, fence)]).map(|(_, doubt)| doubt)
         };
         assert_eq!(removed("NodeName=n[1-3] CPUs=2", "NodeName=n[1-3] Agent=/bin/false"), Ok(None));
-        assert_eq!(removed("NodeName=n1", "NodeName=n1 Agent=/bin/true"), Ok(Some("nodes")));
-        assert_eq!(removed("NodeName=n[1-2]", "NodeName=n1 Agent=/bin/true"), Ok(Some("fence agents")));
+        assert_eq!(removed("NodeName=n1", "NodeName=n1 Agent=/bin/true"), Ok(Some(Doubt::Removes("nodes"))));
+        assert_eq!(removed("NodeName=n[1-2]", "NodeName=n1 Agent=/bin/true"), Ok(Some(Doubt::Removes("fence agents"))));
         assert_eq!(removed("NodeName=n[1-2]", ""), Err(Obstacle::RemovesAll("fence agents")));
         assert_eq!(removed("", ""), Err(Obstacle::RemovesAll("nodes")));
     }

@@ -120,7 +120,7 @@ async fn activate(requester: &Requester, path: &Path, base: Option<&str>, script
         && let Some(row) =
             requester.history().iter().rfind(|row| row.files.as_ref().and_then(script_in) == Some(script))
     {
-        return Err(Obstacle::WasInForce("it".to_owned(), row.version));
+        return Err(Obstacle::OldCopy(row.version));
     }
     requester.check_changes_stay(Feature::FilterVersions)?;
     let request = Reconfigure {

@@ -8,6 +8,7 @@
 
 mod edits;
 mod filter;
+mod majority;
 mod record;
 mod request;
 mod restart;

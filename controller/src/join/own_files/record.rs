@@ -23,19 +23,25 @@ static OWN_FILES: Lane = Lane::new("slurm.conf", 1);
 static RECORD: Lane = Lane::new("StateSaveLocation", 1).hangs_after(SYNC_MAX);
 /// A disk that takes longer to store the record hangs.
 const SYNC_MAX: Duration = Duration::from_secs(30);
+/// Stands in place of the digest, on a second line for each path of [`Record::returned`].
+const RETURNED: &str = "returned";
 
 /// Reads this host's files, and records those that are as in force. Returns the paths of the edits that were not sent.
-/// It waits for as long as a file system hangs.
 pub(crate) async fn edited_files(controller: &ControllerContext, in_force: Arc<InForce>) -> Vec<String> {
-    let Some(path) = controller.own_files.path.get().cloned() else { return Vec::new() };
-    let target = path.display().to_string();
-    let read = OWN_FILES.call(target, Duration::MAX, move || config::read(&path).files).await;
-    let own: ConfigFiles = read.into_iter().flatten().collect();
+    let own = read_own(controller).await;
     let record = update(controller, &own, in_force.clone(), Vec::new()).await;
     record.edits(&own, &in_force.files).paths
 }
 
-/// Records the files of `own` that are as in force, and those that have returned to a text of the `history`.
+/// Returns no files until those of the start are recorded. It waits for as long as a file system hangs.
+pub(super) async fn read_own(controller: &ControllerContext) -> ConfigFiles {
+    let Some(path) = controller.own_files.path.get().cloned() else { return ConfigFiles::default() };
+    let target = path.display().to_string();
+    let read = OWN_FILES.call(target, Duration::MAX, move || config::read(&path).files).await;
+    read.into_iter().flatten().collect()
+}
+
+/// Lets the stored record [follow](Record::follow) the files of `own`, and returns it.
 pub(super) async fn update(
     controller: &ControllerContext,
     own: &ConfigFiles,
@@ -51,11 +57,7 @@ pub(super) async fn update(
     let work = move || {
         let stored = load(&path);
         let mut record = stored.clone().unwrap_or_else(|| first_record(&path, &files));
-        let edits = record.edits(&files, &in_force.files);
-        for edited in edits.paths.iter().filter(|edited| edits.version_with(edited, &history).is_some()) {
-            record.mark_outdated(edited);
-        }
-        record.follow(&files, &in_force.files);
+        record.follow(&files, &in_force.files, &history);
         if stored.as_ref() != Some(&record)
             && let Err(why) = store(&path, &record)
         {
@@ -86,17 +88,24 @@ fn load(path: &Path) -> Option<Record> {
     let mut record = Record::default();
     for line in fs::read_to_string(path).ok()?.lines() {
         let (digest, file) = line.split_once(' ')?;
-        record.0.insert(file.to_owned(), digest.to_owned());
+        if digest == RETURNED {
+            record.returned.insert(file.to_owned());
+        } else {
+            record.bases.insert(file.to_owned(), digest.to_owned());
+        }
     }
-    if record.0.is_empty() { None } else { Some(record) }
+    if record.bases.is_empty() { None } else { Some(record) }
 }
 
 /// Blocks: it writes the file.
 fn store(path: &Path, record: &Record) -> io::Result<()> {
     let fresh = path.with_extension("new");
     let mut file = File::create(&fresh)?;
-    for (name, digest) in &record.0 {
+    for (name, digest) in &record.bases {
         writeln!(file, "{digest} {name}")?;
+    }
+    for name in &record.returned {
+        writeln!(file, "{RETURNED} {name}")?;
     }
     file.sync_all()?;
     fs::rename(fresh, path)

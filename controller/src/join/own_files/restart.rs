@@ -2,47 +2,72 @@
 
 use std::time::Duration;
 
-use muster_dialect::conf::fingerprints;
 use muster_fields::own::doctor::CHANGED_FILES_SUBJECT;
 use muster_model::cluster::Feature;
 use muster_model::config::InForce;
 use muster_proto::durable::ConfigFiles;
-use muster_proto::wire::{HostConfig, Reconfigure};
-use tokio::time::timeout;
+use muster_proto::wire::Reconfigure;
+use tokio::time::{Instant, timeout};
 
 use super::OwnFiles;
-use super::edits::{Edits, Obstacle, Record, removed_kind};
-use super::record::{edited_files, update};
+use super::edits::{Edits, Obstacle, Record, text_of};
+use super::majority::has_majority;
+use super::record::{read_own, update};
 use super::request::{Requester, Sent};
-use crate::config;
 use crate::services::health::Witness;
 
 /// A tool may copy the version in force to this host without a restart. The next edit builds on that.
 const LOOK_AT_FILES_EVERY: Duration = Duration::from_secs(60);
-/// Files that wait are read so often, to notice that the operator has taken the change back.
-const LOOK_AT_WAITING_EVERY: Duration = Duration::from_secs(5);
+/// Files that wait are judged so often. Other hosts may have got them, or the operator may have taken the change back.
+const LOOK_AT_WAITING_EVERY: Duration = Duration::from_secs(3);
+/// The audit has a line for each request. So the pause after a refusal of the leader doubles, up to this time.
+const REFUSAL_PAUSE_MAX: Duration = Duration::from_secs(600);
 
 /// Never returns.
 pub(super) async fn follow(requester: &Requester, own: &OwnFiles) {
     let controller = &requester.controller;
-    let mut result = activate(requester, &own.at_start).await.map_err(|why| {
-        format!(
-            "changed files are not in force: {why}. On that host, check them with \"muster config diff\", and then \
-             run \"muster config apply\" or take the change back"
-        )
-    });
+    update(controller, &own.at_start, requester.in_force().await, requester.history()).await;
     controller.own_files.path.get_or_init(|| own.path.clone());
+    let mut result = activate(requester, &own.at_start).await;
     tracing::info!("the files beside {} are compared with the version in force", own.path.display());
+    let started = Instant::now();
+    let mut not_before = started;
     loop {
-        controller.health.troubles.record(Witness::Controller, CHANGED_FILES_SUBJECT, result.clone());
+        controller.health.troubles.record(Witness::Controller, CHANGED_FILES_SUBJECT, explained(&result));
         let pause = if result.is_ok() { LOOK_AT_FILES_EVERY } else { LOOK_AT_WAITING_EVERY };
         let _ = timeout(pause, controller.own_files.new_version.notified()).await;
-        if let Some(in_force) = requester.member.config()
-            && edited_files(controller, in_force).await.is_empty()
-        {
+        let files = read_own(controller).await;
+        let Some(in_force) = requester.member.config() else { continue };
+        let record = update(controller, &files, in_force.clone(), Vec::new()).await;
+        let edited = record.edits(&files, &in_force.files).paths;
+        // An edit after the start counts only at the next start.
+        let are_of_start = edited.iter().all(|path| text_of(&files, path) == text_of(&own.at_start, path));
+        if edited.is_empty() {
             result = Ok(());
+        } else if are_of_start && may_still_count(&result, &edited) && Instant::now() >= not_before {
+            result = activate(requester, &files).await;
+            if matches!(result, Err(Obstacle::Refused(_))) {
+                not_before = Instant::now() + started.elapsed().min(REFUSAL_PAUSE_MAX);
+            }
         }
     }
+}
+
+/// An edit of an outdated text stays outdated. Otherwise a rollback to that text would be replaced at once.
+fn may_still_count(result: &Result<(), Obstacle>, edited: &[String]) -> bool {
+    match result {
+        Ok(()) => false,
+        Err(Obstacle::OtherBase(path)) => !edited.contains(path),
+        Err(_) => true,
+    }
+}
+
+fn explained(result: &Result<(), Obstacle>) -> Result<(), String> {
+    let Err(why) = result else { return Ok(()) };
+    Err(format!(
+        "changed files are not in force: {why}. On that host, check them with \"muster config diff\", and then run \
+         \"muster config apply\" or take the change back"
+    ))
 }
 
 /// Returns when no change is left.
@@ -69,15 +94,11 @@ async fn send(
     edits: &Edits<'_>,
     in_force: &InForce,
 ) -> Result<Sent, Obstacle> {
-    edits.check(record, &requester.history())?;
-    let parsed = edits.new_version();
-    let Some(new) = &parsed.config else { return Err(Obstacle::Refused(parsed.errors().join("; "))) };
-    let files: ConfigFiles = parsed.files.iter().cloned().collect();
-    if let Some(old) = config::parse(&in_force.files).config
-        && let Some(kind) = removed_kind(&old, new)?
-        && !has_majority(requester, own, &files, &in_force.files).await
+    let (files, doubt) = edits.judge(record, &requester.history())?;
+    if let Some(doubt) = doubt
+        && !has_majority(&requester.files_of_controllers().await, own, &edits.paths, &files, in_force)
     {
-        return Err(Obstacle::NoMajority(kind));
+        return Err(Obstacle::NoMajority(doubt));
     }
     requester.check_changes_stay(Feature::RestartKeepsChanges)?;
     // A later command on this host may undo what came from its files. So a version with other texts does not name them.
@@ -91,19 +112,4 @@ async fn send(
         ..Reconfigure::default()
     };
     requester.send(request).await
-}
-
-/// Whether most controllers have on their disks what `new` changes. A fingerprint covers the included files too, so it may be
-/// that of the new version, or that of this host's `own` files.
-async fn has_majority(requester: &Requester, own: &ConfigFiles, new: &ConfigFiles, old: &ConfigFiles) -> bool {
-    let (old, mut changed) = (fingerprints(old.iter()), fingerprints(new.iter()));
-    changed.retain(|name, hash| old.get(name) != Some(hash));
-    let own = fingerprints(own.iter());
-    let has_all = |host: &&HostConfig| {
-        changed
-            .iter()
-            .all(|(name, hash)| host.fingerprints.get(name).is_some_and(|it| it == hash || Some(it) == own.get(name)))
-    };
-    let hosts = requester.files_of_controllers().await;
-    hosts.iter().flatten().filter(has_all).count() > hosts.len() / 2
 }
