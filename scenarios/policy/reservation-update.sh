@@ -18,6 +18,8 @@ expect alice,bob "$(shown reservation r1 Users)"
 submit bob --hold --reservation=r1
 update users-=alice
 expect bob "$(shown reservation r1 Users)"
+run scontrol update reservation=r1 Users+=alice Users-=bob
+expect "1:scontrol: error: Parameter Users-=bob specified more than once" "$RC:$OUT$ERR"
 update duration=20
 expect 00:20:00 "$(shown reservation r1 Duration)"
 update nodes=n2,n3

@@ -63,6 +63,9 @@ pub fn read(words: &[String], mut put: PutReservation, instant: ReadTime) -> Res
         };
         let key = key.trim_end_matches(['+', '-']).to_ascii_lowercase().replace("ecount", "ecnt");
         let known = KEYS.iter().find(|known| !key.is_empty() && known.starts_with(&key));
+        if known.is_some_and(|known| has_list(&put, known)) {
+            return Err(Wrong::Text(format!("Parameter {word} specified more than once")));
+        }
         match known {
             Some(known) => set(&mut put, known, how, value, instant).map_err(|wrong| match wrong {
                 Wrong::Word(_) => Wrong::Word(word.clone()),
@@ -75,6 +78,18 @@ pub fn read(words: &[String], mut put: PutReservation, instant: ReadTime) -> Res
         }
     }
     Ok(put)
+}
+
+/// Whether `key` names a list that has a change already. A request holds only one change for each list.
+fn has_list(put: &PutReservation, key: &str) -> bool {
+    match key {
+        "accounts" => put.accounts.is_some(),
+        "allowedpartitions" => put.allowed_partitions.is_some(),
+        "groups" => put.groups.is_some(),
+        "qos" => put.qos.is_some(),
+        "users" => put.users.is_some(),
+        _ => false,
+    }
 }
 
 /// Refuses a new reservation that lacks its time, its resources or its users. `Duration=0` means no end.
@@ -304,6 +319,15 @@ mod tests {
         assert_eq!(put("trespernode=gres/gpu:a100=2").unwrap().devices, Some(gpus));
         assert_eq!(put("tres=cpu=2,gres/gpu=3").unwrap().devices.map(|it| (it.count, it.per_node)), Some((3, false)));
         assert!(put("users=-alice").unwrap().users.unwrap().excluded);
+    }
+
+    #[test]
+    fn a_second_change_of_a_list_is_refused() {
+        for key in ["Accounts", "AllowedPartitions", "Groups", "QOS", "Users"] {
+            let refusal = put(&format!("{key}+=a {key}-=b")).unwrap_err();
+            assert_eq!(refusal, format!("Parameter {key}-=b specified more than once"));
+        }
+        assert!(put("users+=a accounts-=b nodes+=n1 nodes-=n2 flags+=maint flags-=daily").is_ok());
     }
 
     #[test]
