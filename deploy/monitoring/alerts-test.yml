@@ -314,59 +314,58 @@ tests:
                 the routes and firewalls between these hosts. "muster status" on a login host says whether it is that one.
   - interval: 1m
     input_series:
-      - {series: 'muster_node_findings{cluster="main",kind="relayed",controller="c1",peer="c2",successor="c2"}', values: _x6 6x40}
+      - {series: 'muster_node_findings{cluster="main",kind="relayed",controller="c1",peer="c2"}', values: _x6 6x40}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterNodesAreRelayed, exp_alerts: []}
       - eval_time: 40m
         alertname: MusterNodesAreRelayed
         exp_alerts:
-          - exp_labels: {cluster: main, severity: warning, controller: c1, peer: c2, successor: c2}
+          - exp_labels: {cluster: main, severity: warning, controller: c1, peer: c2}
             exp_annotations:
               summary: >-
-                The leading controller c1 hears 6 of the nodes only through c2. This alone stops no running job. More nodes
-                reach c2, so "muster replica transfer c2" helps. To do: check the routes and firewalls between these hosts.
+                The leading controller c1 hears 6 of the nodes only through c2. This alone stops no running job. To do:
+                check the routes and firewalls between these hosts.
   - interval: 1m
     input_series:
-      - {series: 'muster_node_findings{cluster="main",kind="redirected",controller="c1",peer="c2",successor="c2"}', values: _x6 6x40}
+      - {series: 'muster_node_findings{cluster="main",kind="redirected",controller="c1",peer="c2"}', values: _x6 6x40}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterNodesMissTheLeader, exp_alerts: []}
       - eval_time: 40m
         alertname: MusterNodesMissTheLeader
         exp_alerts:
-          - exp_labels: {cluster: main, severity: critical, controller: c1, peer: c2, successor: c2}
+          - exp_labels: {cluster: main, severity: critical, controller: c1, peer: c2}
             exp_annotations:
               summary: >-
                 The leading controller c1 does not hear 6 of the nodes, whose calls reach c2. Their running jobs end when
-                SlurmdTimeout sets them DOWN. More nodes reach c2, so "muster replica transfer c2" helps. To do: check the
-                routes and firewalls between these hosts.
+                SlurmdTimeout sets them DOWN. To do: check the routes and firewalls between these hosts.
   - interval: 1m
     input_series:
-      - {series: 'muster_node_findings{cluster="main",kind="all_silent",controller="c1",successor="c2"}', values: _x6 6x40}
+      - {series: 'muster_node_findings{cluster="main",kind="all_silent",controller="c1"}', values: _x6 6x40}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterAllNodesAreSilent, exp_alerts: []}
       - eval_time: 40m
         alertname: MusterAllNodesAreSilent
         exp_alerts:
-          - exp_labels: {cluster: main, severity: critical, controller: c1, successor: c2}
+          - exp_labels: {cluster: main, severity: critical, controller: c1}
             exp_annotations:
               summary: >-
                 The leading controller c1 hears no node, and expects 6 of the nodes. Their running jobs end when
-                SlurmdTimeout sets them DOWN. More nodes reach c2, so "muster replica transfer c2" helps. To do: look for a
-                cause that all nodes share, such as their network or their power.
+                SlurmdTimeout sets them DOWN. To do: look for a cause that all nodes share, such as their network or their
+                power.
   - interval: 1m
     input_series:
-      - {series: 'muster_node_findings{cluster="main",kind="timeout_stopped",controller="c1",successor="c2"}', values: _x6 6x40}
+      - {series: 'muster_node_findings{cluster="main",kind="timeout_stopped",controller="c1"}', values: _x6 6x40}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterSlurmdTimeoutStands, exp_alerts: []}
       - eval_time: 40m
         alertname: MusterSlurmdTimeoutStands
         exp_alerts:
-          - exp_labels: {cluster: main, severity: critical, controller: c1, successor: c2}
+          - exp_labels: {cluster: main, severity: critical, controller: c1}
             exp_annotations:
               summary: >-
                 The leading controller c1 hears no node, and expects 6 of the nodes. SlurmdTimeout stands still, so running
-                jobs continue unless their node's lease ends. More nodes reach c2, so "muster replica transfer c2" helps. To
-                do: look for a cause that all nodes share, such as their network or their power.
+                jobs continue unless their node's lease ends. To do: look for a cause that all nodes share, such as their
+                network or their power.
   - interval: 1m
     input_series:
       - {series: 'muster_node_findings{cluster="main",kind="port_unreached",controller="c1"}', values: _x6 6x40}

@@ -184,45 +184,40 @@ groups:
             stops no running job. To do: check the routes and firewalls between these hosts. "muster status" on a login host
             says whether it is that one.
       - alert: MusterNodesAreRelayed
-        expr: max by (cluster, controller, peer, successor) (muster_node_findings{kind="relayed"})
+        expr: max by (cluster, controller, peer) (muster_node_findings{kind="relayed"})
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: >-
             The leading controller {{ $labels.controller }} hears {{ $value }} of the nodes only through {{ $labels.peer }}.
-            This alone stops no running job.{{ if $labels.successor }} More nodes reach {{ $labels.successor }}, so "muster
-            replica transfer {{ $labels.successor }}" helps.{{ end }} To do: check the routes and firewalls between these
-            hosts.
+            This alone stops no running job. To do: check the routes and firewalls between these hosts.
       - alert: MusterNodesMissTheLeader
-        expr: max by (cluster, controller, peer, successor) (muster_node_findings{kind="redirected"})
+        expr: max by (cluster, controller, peer) (muster_node_findings{kind="redirected"})
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: >-
             The leading controller {{ $labels.controller }} does not hear {{ $value }} of the nodes, whose calls reach
-            {{ $labels.peer }}. Their running jobs end when SlurmdTimeout sets them DOWN.{{ if $labels.successor }} More
-            nodes reach {{ $labels.successor }}, so "muster replica transfer {{ $labels.successor }}" helps.{{ end }} To do:
-            check the routes and firewalls between these hosts.
+            {{ $labels.peer }}. Their running jobs end when SlurmdTimeout sets them DOWN. To do: check the routes and
+            firewalls between these hosts.
       - alert: MusterAllNodesAreSilent
-        expr: max by (cluster, controller, successor) (muster_node_findings{kind="all_silent"})
+        expr: max by (cluster, controller) (muster_node_findings{kind="all_silent"})
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: >-
             The leading controller {{ $labels.controller }} hears no node, and expects {{ $value }} of the nodes. Their
-            running jobs end when SlurmdTimeout sets them DOWN.{{ if $labels.successor }} More nodes reach
-            {{ $labels.successor }}, so "muster replica transfer {{ $labels.successor }}" helps.{{ end }} To do: look for a
-            cause that all nodes share, such as their network or their power.
+            running jobs end when SlurmdTimeout sets them DOWN. To do: look for a cause that all nodes share, such as their
+            network or their power.
       - alert: MusterSlurmdTimeoutStands
-        expr: max by (cluster, controller, successor) (muster_node_findings{kind="timeout_stopped"})
+        expr: max by (cluster, controller) (muster_node_findings{kind="timeout_stopped"})
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: >-
             The leading controller {{ $labels.controller }} hears no node, and expects {{ $value }} of the nodes.
-            SlurmdTimeout stands still, so running jobs continue unless their node's lease ends.{{ if $labels.successor }}
-            More nodes reach {{ $labels.successor }}, so "muster replica transfer {{ $labels.successor }}" helps.{{ end }}
-            To do: look for a cause that all nodes share, such as their network or their power.
+            SlurmdTimeout stands still, so running jobs continue unless their node's lease ends. To do: look for a cause
+            that all nodes share, such as their network or their power.
       - alert: MusterNodePortsAreUnreached
         expr: max by (cluster, controller) (muster_node_findings{kind="port_unreached"})
         for: 10m

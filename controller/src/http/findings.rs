@@ -56,10 +56,11 @@ impl Findings {
         let mut groups = Vec::new();
         for finding in &self.list.node_findings {
             let kind = ("kind", node_findings::word(finding.kind()));
-            let labels = [kind, own, ("peer", finding.peer.as_str()), ("successor", finding.successor.as_str())];
+            // A released label stays.
+            let labels = [kind, own, ("peer", finding.peer.as_str()), ("successor", "")];
             groups.push((labels, f64::from(finding.count)));
         }
-        let help = "Nodes with a finding, at the leader; only while there is one. Labels: controller, peer, successor, and kind: \
+        let help = "Nodes with a finding, at the leader; only while there is one. Labels: controller, peer, successor (always empty), and kind: \
                     relayed, redirected, all_silent, timeout_stopped, port_unreached, fence_failed or frozen.";
         page.gauges("muster_node_findings", help, &groups)
     }

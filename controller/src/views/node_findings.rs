@@ -14,7 +14,6 @@ use muster_proto::wire::node_finding::Kind;
 use super::automation::lease_terms;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::node_sessions::{heartbeat_ms, is_drained_for_port};
-use crate::services::health::severity;
 
 /// A try that has failed at one controller is told for so long after the end of its fence, because another try soon succeeds.
 const FAILED_FENCE_TOLD_MS: u64 = 600_000;
@@ -42,7 +41,7 @@ pub(crate) fn node_findings(controller: &ControllerContext, member: &ReplicaCont
 
     let standstill = member.heartbeats.standstill();
     let stopped = names(&|node| standstill.contains(&node.index()));
-    let mut findings = of_paths(&paths(member, &nodes, beat), &successors(controller, member), &stopped);
+    let mut findings = of_paths(&paths(member, &nodes, beat), &stopped);
 
     let uncallable = member.heartbeats.uncallable();
     let unreached = names(&|node| uncallable.contains(&node.index()) && !is_drained_for_port(node));
@@ -119,55 +118,31 @@ fn callers(member: &ReplicaContext, beat: Duration) -> BTreeMap<u32, Vec<String>
     callers
 }
 
-/// The controllers to which `muster replica transfer` would hand over.
-fn successors(controller: &ControllerContext, member: &ReplicaContext) -> Vec<String> {
-    let own = severity(controller.health.worst());
-    let able = member.successors().into_iter().filter(|next| next.worst.is_some_and(|worst| severity(worst) <= own));
-    able.map(|next| member.name_of(next.replica)).collect()
-}
-
 /// `stopped`: the nodes for which `SlurmdTimeout` stands still.
-fn of_paths(paths: &[(&str, Path)], successors: &[String], stopped: &[&str]) -> Vec<NodeFinding> {
-    let successor = better_leader(paths, successors).unwrap_or_default();
+fn of_paths(paths: &[(&str, Path)], stopped: &[&str]) -> Vec<NodeFinding> {
     // The silence of a single node says nothing about a link.
     if paths.len() > 1 && paths.iter().all(|(_, path)| matches!(path, Path::Silent(_))) {
         let stopped = BTreeSet::from_iter(stopped);
         let (held, running): (Vec<_>, Vec<_>) =
             paths.iter().map(|(name, _)| *name).partition(|it| stopped.contains(it));
         let groups = [(Kind::TimeoutStopped, held), (Kind::AllSilent, running)].into_iter();
-        let found = groups.filter(|(_, names)| !names.is_empty()).map(|(kind, names)| finding(kind, &names, ""));
-        return found.map(|found| NodeFinding { successor: successor.to_owned(), ..found }).collect();
+        return groups.filter(|(_, names)| !names.is_empty()).map(|(kind, names)| finding(kind, &names, "")).collect();
     }
     let mut groups: BTreeMap<(Kind, &str), Vec<&str>> = BTreeMap::new();
     for (name, path) in paths {
-        let reached = reached(path);
-        let Some(peer) = reached.iter().find(|peer| *peer == successor).or(reached.first()) else { continue };
+        let Some(peer) = reached(path) else { continue };
         let kind = if matches!(path, Path::Relayed(_)) { Kind::Relayed } else { Kind::Redirected };
         groups.entry((kind, peer.as_str())).or_default().push(name);
     }
-    let mut findings = Vec::new();
-    for ((kind, peer), names) in groups {
-        let successor = if peer == successor { successor } else { "" };
-        findings.push(NodeFinding { successor: successor.to_owned(), ..finding(kind, &names, peer) });
-    }
-    findings
+    groups.into_iter().map(|((kind, peer), names)| finding(kind, &names, peer)).collect()
 }
 
-/// The successor that more nodes are known to reach than reach the leader. So following the advice never goes in a circle.
-fn better_leader<'a>(paths: &[(&str, Path)], successors: &'a [String]) -> Option<&'a str> {
-    let direct = paths.iter().filter(|(_, path)| *path == Path::Direct).count();
-    let reaching = |name: &String| paths.iter().filter(|(_, path)| reached(path).contains(name)).count();
-    // Of equal ones, this takes the first, which is the healthiest.
-    let best = successors.iter().rev().max_by_key(|name| reaching(name))?;
-    if reaching(best) > direct { Some(best) } else { None }
-}
-
-/// The followers that a node is known to reach.
-fn reached(path: &Path) -> &[String] {
+/// A follower that a node is known to reach.
+fn reached(path: &Path) -> Option<&String> {
     match path {
-        Path::Direct => &[],
-        Path::Relayed(relay) => std::slice::from_ref(relay),
-        Path::Silent(called) => called,
+        Path::Direct => None,
+        Path::Relayed(relay) => Some(relay),
+        Path::Silent(called) => called.first(),
     }
 }
 
@@ -177,7 +152,7 @@ fn finding(kind: Kind, names: &[&str], peer: &str) -> NodeFinding {
         nodes: hostlist::fold_sorted(names),
         count: u32::try_from(names.len()).unwrap_or(u32::MAX),
         peer: peer.to_owned(),
-        successor: String::new(),
+        ..NodeFinding::default()
     }
 }
 
@@ -193,11 +168,11 @@ mod tests {
         Path::Silent(called.iter().map(|name| (*name).to_owned()).collect())
     }
 
-    /// Each finding as "KIND NODES PEER>SUCCESSOR". Only c2 and c3 could lead. The timeout of n3 and n4 can stand still.
+    /// Each finding as "KIND NODES PEER". The timeout of n3 and n4 can stand still.
     fn found(paths: &[Path]) -> Vec<String> {
         let paths: Vec<_> = ["n1", "n2", "n3", "n4"].into_iter().zip(paths.iter().cloned()).collect();
-        let findings = of_paths(&paths, &["c2".to_owned(), "c3".to_owned()], &["n3", "n4"]);
-        findings.iter().map(|it| format!("{:?} {} {}>{}", it.kind(), it.nodes, it.peer, it.successor)).collect()
+        let findings = of_paths(&paths, &["n3", "n4"]);
+        findings.iter().map(|it| format!("{:?} {} {}", it.kind(), it.nodes, it.peer)).collect()
     }
 
     #[test]
@@ -208,22 +183,19 @@ mod tests {
     }
 
     #[test]
-    fn a_transfer_is_suggested_only_to_a_successor_that_more_nodes_reach() {
-        assert_eq!(found(&[via("c2"), via("c3"), via("c3")]), ["Relayed n1 c2>", "Relayed n[2-3] c3>c3"]);
-        assert_eq!(found(&[via("c2"), via("c2"), Path::Direct, Path::Direct]), ["Relayed n[1-2] c2>"]);
-        assert_eq!(found(&[via("c4"), via("c4")]), ["Relayed n[1-2] c4>"]);
+    fn relayed_nodes_are_grouped_by_their_relay() {
+        assert_eq!(found(&[via("c2"), via("c3"), via("c3"), Path::Direct]), ["Relayed n1 c2", "Relayed n[2-3] c3"]);
     }
 
     #[test]
     fn the_nodes_whose_timeout_stands_still_are_told_apart() {
-        assert_eq!(found(&vec![silent(&[]); 4]), ["TimeoutStopped n[3-4] >", "AllSilent n[1-2] >"]);
+        assert_eq!(found(&vec![silent(&[]); 4]), ["TimeoutStopped n[3-4] ", "AllSilent n[1-2] "]);
     }
 
     #[test]
-    fn silent_nodes_suggest_a_transfer_only_if_they_call_a_successor() {
-        assert_eq!(found(&[silent(&[]), silent(&[])]), ["AllSilent n[1-2] >"]);
-        assert_eq!(found(&[silent(&["c3"]), silent(&[])]), ["AllSilent n[1-2] >c3"]);
-        assert_eq!(found(&[silent(&["c2", "c3"])]), ["Redirected n1 c2>c2"]);
-        assert_eq!(found(&[silent(&["c2", "c3"]), Path::Direct]), ["Redirected n1 c2>"]);
+    fn the_calls_of_a_silent_node_are_named_unless_all_nodes_are_silent() {
+        assert_eq!(found(&[silent(&["c3"]), silent(&[])]), ["AllSilent n[1-2] "]);
+        assert_eq!(found(&[silent(&["c2", "c3"])]), ["Redirected n1 c2"]);
+        assert_eq!(found(&[silent(&["c2", "c3"]), Path::Direct]), ["Redirected n1 c2"]);
     }
 }

@@ -37,12 +37,11 @@ mod tests {
 
     const RULES: &str = include_str!("../../../deploy/monitoring/alerts.yml");
 
-    /// The rule in one line, without the conditions of its template.
+    /// The rule in one line.
     fn rule(name: &str) -> String {
         let found = RULES.split("- alert: Muster").find(|rule| rule.lines().next() == Some(name));
         let rule = found.unwrap_or_else(|| panic!("alerts.yml has no rule Muster{name}"));
-        let rule = Vec::from_iter(rule.split_whitespace()).join(" ");
-        rule.replace("{{ if $labels.successor }}", "").replace("{{ end }}", "")
+        Vec::from_iter(rule.split_whitespace()).join(" ")
     }
 
     fn assert_says(name: &str, text: &str) {
@@ -60,13 +59,10 @@ mod tests {
     #[test]
     fn the_rule_of_a_finding_about_nodes_has_its_sentences() {
         for kind in (1..).map_while(|number| Kind::try_from(number).ok()) {
-            let may_name_successor =
-                matches!(kind, Kind::Relayed | Kind::Redirected | Kind::AllSilent | Kind::TimeoutStopped);
             let finding = NodeFinding {
                 kind: kind.into(),
                 nodes: "{{ $value }} of the nodes".into(),
                 peer: "{{ $labels.peer }}".into(),
-                successor: if may_name_successor { "{{ $labels.successor }}".into() } else { String::new() },
                 ..NodeFinding::default()
             };
             let remark = node_findings::fault("{{ $labels.controller }}", &finding).unwrap().remark();
@@ -78,7 +74,7 @@ mod tests {
 
     #[test]
     fn the_rule_of_a_link_between_controllers_has_its_sentences() {
-        let fault = links::between_controllers("{{ $labels.controller }}", "{{ $labels.peer }}", None);
+        let fault = links::between_controllers("{{ $labels.controller }}", "{{ $labels.peer }}");
         assert_says("ControllerLinkFails", &fault.remark().text);
     }
 

@@ -81,39 +81,23 @@ pub(super) fn of_controllers(list: Option<&ReplicaList>, pinged: &[ControllerAns
     }
     // The others refuse a controller that was removed.
     let is_listed = |name: &str| list.is_none_or(|list| list.replicas.iter().any(|replica| replica.name == name));
-    let leader = list.and_then(leader_of);
     for (name, pong) in members(pinged).filter(|(name, _)| is_listed(name)) {
         let unheard = running_unheard(pinged, pong);
         if unheard.is_empty() {
             continue;
         }
-        let is_link_of_leader = leader.is_some_and(|leader| leader == name || unheard.contains(&leader));
-        let successor = if is_link_of_leader { list.and_then(|list| best_connected(list, pinged)) } else { None };
-        faults.push(between_controllers(name, &unheard.join(", "), successor));
+        faults.push(between_controllers(name, &unheard.join(", ")));
     }
     faults
 }
 
-pub(super) fn between_controllers(from: &str, to: &str, successor: Option<&str>) -> Fault {
-    let mut what = format!("Controller {from} does not reach {to} at muster_replica_port. {HARMLESS}");
-    if let Some(name) = successor {
-        what += &format!(" {name} reaches all that run, so \"muster replica transfer {name}\" helps.");
-    }
+pub(super) fn between_controllers(from: &str, to: &str) -> Fault {
+    let what = format!("Controller {from} does not reach {to} at muster_replica_port. {HARMLESS}");
     Fault::of_link(Alert::ControllerLinkFails, from, what)
 }
 
 pub(super) fn leader_of(list: &ReplicaList) -> Option<&str> {
     list.replicas.iter().find(|replica| replica.role == "leader").map(|replica| replica.name.as_str())
-}
-
-/// A healthy follower without a broken link.
-fn best_connected<'a>(list: &ReplicaList, pinged: &'a [ControllerAnswer]) -> Option<&'a str> {
-    let follows = |name: &str| list.replicas.iter().any(|replica| replica.name == name && replica.role == "follower");
-    let is_missed = |name: &str| members(pinged).any(|(_, pong)| pong.unheard.iter().any(|unheard| unheard == name));
-    // A controller of an older version does not say whom it hears.
-    let hears_all = |pong: &Pong| !pong.heard.is_empty() && running_unheard(pinged, pong).is_empty();
-    let mut healthy = members(pinged).filter(|(_, pong)| pong.problems.is_empty());
-    healthy.find(|(name, pong)| follows(name) && hears_all(pong) && !is_missed(name)).map(|(name, _)| name)
 }
 
 /// The controllers that answer, and belong to a cluster.
@@ -176,20 +160,12 @@ mod tests {
     }
 
     #[test]
-    fn a_transfer_is_suggested_if_it_takes_the_broken_link_from_the_leader() {
-        let helps = "at muster_replica_port. - c2 reaches all that run, so \"muster replica transfer c2\" helps.";
-        assert_eq!(
-            told([pong(&["c2"], &["c3"]), pong(&["c1", "c3"], &[]), pong(&["c2"], &["c1"])]),
-            [format!("Controller c1 does not reach c3 {helps}"), format!("Controller c3 does not reach c1 {helps}")]
-        );
-    }
-
-    #[test]
-    fn no_transfer_is_suggested_for_a_link_between_followers_or_an_isolated_controller() {
+    fn each_controller_names_those_that_it_does_not_reach() {
         let between_followers = told([pong(&["c2", "c3"], &[]), pong(&["c1"], &["c3"]), pong(&["c1", "c2"], &[])]);
         assert_eq!(between_followers, ["Controller c2 does not reach c3 at muster_replica_port. -"]);
         let isolated = told([pong(&["c2"], &["c3"]), pong(&["c1"], &["c3"]), pong(&[], &["c1", "c2"])]);
         assert_eq!(isolated[2], "Controller c3 does not reach c1, c2 at muster_replica_port. -");
-        assert!(isolated.iter().all(|what| !what.contains("transfer")), "{isolated:?}");
+        let in_a_chain = told([pong(&["c2"], &["c3"]), pong(&["c1", "c3"], &[]), pong(&["c2"], &["c1"])]);
+        assert_eq!(in_a_chain[0], "Controller c1 does not reach c3 at muster_replica_port. -");
     }
 }

@@ -36,7 +36,7 @@ pub(super) fn explains_silence(finding: &NodeFinding) -> bool {
 
 /// `None`: it is of a newer version.
 pub(super) fn fault(leader: &str, finding: &NodeFinding) -> Option<Fault> {
-    let NodeFinding { nodes, count, peer, successor, .. } = finding;
+    let NodeFinding { nodes, count, peer, .. } = finding;
     let nodes = if nodes.is_empty() { format!("{count} of the nodes") } else { nodes.clone() };
     let who = format!("The leading controller {leader}");
     let link = |alert, what| Fault::of_link(alert, leader, what);
@@ -45,7 +45,7 @@ pub(super) fn fault(leader: &str, finding: &NodeFinding) -> Option<Fault> {
         advice: Advice::CHECK_ALL_NODES,
         ..link(alert, format!("{who} hears no node, and expects {nodes}. {jobs}"))
     };
-    let mut fault = match finding.kind() {
+    let fault = match finding.kind() {
         Kind::Unknown => return None,
         Kind::Relayed => link(Alert::NodesAreRelayed, format!("{who} hears {nodes} only through {peer}. {HARMLESS}")),
         Kind::Redirected => {
@@ -71,9 +71,6 @@ pub(super) fn fault(leader: &str, finding: &NodeFinding) -> Option<Fault> {
             Fault { check: Check::Nodes, advice: Advice::NONE, ..link(Alert::JobsAreFrozen, what) }
         }
     };
-    if !successor.is_empty() {
-        fault.what += &format!(" More nodes reach {successor}, so \"muster replica transfer {successor}\" helps.");
-    }
     Some(fault)
 }
 
