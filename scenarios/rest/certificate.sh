@@ -23,6 +23,9 @@ for version in 1.1 2; do
   expect_part "HTTP/$version 200" "$(<headers)"
 done
 must_api "$TOKEN" GET nodes "" --tls-max 1.2
+curve() { openssl s_client -connect "${URL#*//}" "$@" </dev/null 2>&1 | grep -E 'Temp Key|Negotiated TLS1.3 group'; }
+expect_part X25519 "$(curve -groups X25519:P-256:P-384)" "the fast curve"
+expect_part 384 "$(curve -groups P-384)" "a client without it"
 http GET /readyz
 expect 200 "$STATUS" "where a load balancer looks"
 must muster web

@@ -20,6 +20,7 @@ use tokio_rustls::{LazyConfigAcceptor, StartHandshake};
 use super::client_verifier::naming_client;
 use super::first_byte::{PeekedStream, TLS, is_http};
 use super::material::{Tls, WELCOMED};
+use super::provider::ServerConfigs;
 use super::revocable::first_of;
 use super::web_certificate::WebCertificate;
 use crate::connections::shares::{Holder, Shares};
@@ -72,13 +73,13 @@ impl Served {
         }
     }
 
-    async fn server_config(&self) -> Option<Arc<rustls::ServerConfig>> {
+    async fn server_configs(&self) -> Option<ServerConfigs> {
         match self {
             Self::Cluster(tls) => {
                 tls.clone().refresh().await;
-                tls.material().server_config.clone()
+                tls.material().server_configs.clone()
             }
-            Self::Web(certificate, _) => Some(certificate.server_config().await),
+            Self::Web(certificate, _) => Some(certificate.server_configs().await),
         }
     }
 
@@ -207,7 +208,8 @@ impl Acceptance {
     }
 
     async fn handshake(&self, start: StartHandshake<PeekedStream<BoxStream>>, peer: Peer) -> io::Result<Ready> {
-        let config = self.tls.server_config().await.ok_or_else(|| io::Error::other("no certificate to show"))?;
+        let configs = self.tls.server_configs().await.ok_or_else(|| io::Error::other("no certificate to show"))?;
+        let config = configs.for_client(&start.client_hello());
         let mut stream = naming_client(start.into_stream(config)).await?;
         if stream.get_ref().1.alpn_protocol() == Some(WELCOMED) {
             stream.write_u8(WELCOME).await?;

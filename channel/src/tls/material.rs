@@ -21,7 +21,7 @@ use super::client_verifier::ClientVerifier;
 use super::error::TlsError;
 use super::files::{FileError, Reloads, Secrecy, Stamp, read_guarded};
 use super::parameters::{Migration, TlsWords};
-use super::provider::between_members;
+use super::provider::{ServerConfigs, with_fast_curve};
 use super::server_verifier::ServerVerifier;
 use super::trust_file::trust_in;
 use super::validity::ends_at_s;
@@ -67,7 +67,7 @@ pub(super) struct Material {
     cluster: String,
     client_config: ClientConfig,
     /// `None` in a command without a certificate.
-    pub(super) server_config: Option<Arc<ServerConfig>>,
+    pub(super) server_configs: Option<ServerConfigs>,
     /// Path of each file, and when its first certificate expires.
     pub(super) ends: Vec<(PathBuf, u64)>,
 }
@@ -272,19 +272,11 @@ fn read(words: &TlsWords, own: &Identity, owners: &[u32]) -> Result<Material, Tl
         check_own(pair, own, &roots, &provider)?;
         ends.push((pair.path.clone(), pair.chain.iter().filter_map(|der| ends_at_s(der)).min()));
     }
-    let server_config =
-        pair.as_ref().map(|pair| server_config(pair, &roots, &trust, &provider, &own.cluster)).transpose()?;
+    let configs_of = |pair| ServerConfigs::new(&provider, |it| server_config(pair, &roots, &trust, it, &own.cluster));
+    let server_configs = pair.as_ref().map(configs_of).transpose()?;
     let client_config = client_config(pair, &roots, &provider, &own.cluster)?;
     let ends = ends.into_iter().filter_map(|(path, end)| end.map(|end| (path, end))).collect();
-    Ok(Material {
-        provider,
-        roots,
-        trust,
-        cluster: own.cluster.clone(),
-        client_config,
-        server_config: server_config.map(Arc::new),
-        ends,
-    })
+    Ok(Material { provider, roots, trust, cluster: own.cluster.clone(), client_config, server_configs, ends })
 }
 
 /// Blocks: it reads the file.
@@ -377,7 +369,7 @@ pub(super) fn client_config(
         cluster: cluster.to_owned(),
         wanted: ExpectedPeer::any_replica(),
     };
-    let builder = ClientConfig::builder_with_provider(between_members(provider)).with_protocol_versions(&[&TLS13]);
+    let builder = ClientConfig::builder_with_provider(with_fast_curve(provider)).with_protocol_versions(&[&TLS13]);
     let builder = builder.map_err(|why| TlsError::Words(why.to_string()))?;
     let builder = builder.dangerous().with_custom_certificate_verifier(Arc::new(check));
     let mut config = match pair {

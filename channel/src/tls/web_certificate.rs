@@ -10,6 +10,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use super::error::TlsError;
 use super::files::{Reloads, Secrecy, Stamp, read_guarded};
 use super::material::{HTTP1, HTTP2, REFRESH_MAX};
+use super::provider::ServerConfigs;
 use crate::outside::{HANGS_AFTER, Lane, Thing};
 
 static FILES: Lane = Lane::new("the certificate of the REST API", 1);
@@ -19,7 +20,7 @@ pub struct WebCertificate {
     files: [PathBuf; 2],
     reloads: Mutex<Reloads<2>>,
     /// The last pair that was valid.
-    config: Mutex<Arc<ServerConfig>>,
+    config: Mutex<ServerConfigs>,
 }
 
 impl WebCertificate {
@@ -49,7 +50,7 @@ impl WebCertificate {
     }
 
     /// While the files are being replaced, or their file system hangs, the old pair stays in use.
-    pub(super) async fn server_config(self: &Arc<Self>) -> Arc<ServerConfig> {
+    pub(super) async fn server_configs(self: &Arc<Self>) -> ServerConfigs {
         let certificate = self.clone();
         let _ = FILES.call(self.files[0].display().to_string(), REFRESH_MAX, move || certificate.reload()).await;
         self.config.lock().unwrap_or_else(PoisonError::into_inner).clone()
@@ -77,18 +78,20 @@ fn resolve(files: &[PathBuf; 2]) -> ([PathBuf; 2], [Stamp; 2]) {
 }
 
 /// Blocks: it reads the files.
-fn load([cert, key]: &[PathBuf; 2]) -> Result<Arc<ServerConfig>, TlsError> {
+fn load([cert, key]: &[PathBuf; 2]) -> Result<ServerConfigs, TlsError> {
     let owners = [0, rustix::process::geteuid().as_raw()];
     let (chain, secret) = (read_guarded(cert, Secrecy::Public, &owners)?, read_guarded(key, Secrecy::Secret, &owners)?);
-    let chain = CertificateDer::pem_slice_iter(without_mark(&chain)).collect::<Result<_, _>>();
+    let chain = CertificateDer::pem_slice_iter(without_mark(&chain)).collect::<Result<Vec<_>, _>>();
     let chain = chain.map_err(|why| TlsError::content(cert, why))?;
     let secret = PrivateKeyDer::from_pem_slice(without_mark(&secret)).map_err(|why| TlsError::content(key, why))?;
-    let mut config = ServerConfig::builder_with_provider(super::crypto_provider())
-        .with_safe_default_protocol_versions()
-        .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain, secret))
-        .map_err(|why| TlsError::content(cert, format!("with its key: {why}")))?;
-    config.alpn_protocols = [HTTP2, HTTP1].map(<[u8]>::to_vec).into();
-    Ok(Arc::new(config))
+    ServerConfigs::new(&super::crypto_provider(), |provider| {
+        let mut config = ServerConfig::builder_with_provider(provider.clone())
+            .with_safe_default_protocol_versions()
+            .and_then(|builder| builder.with_no_client_auth().with_single_cert(chain.clone(), secret.clone_key()))
+            .map_err(|why| TlsError::content(cert, format!("with its key: {why}")))?;
+        config.alpn_protocols = [HTTP2, HTTP1].map(<[u8]>::to_vec).into();
+        Ok(config)
+    })
 }
 
 /// Some editors begin a file with a byte order mark.
