@@ -16,6 +16,7 @@ use crate::containment::process::directory;
 /// Offsets in `struct tcp_info` of linux/tcp.h. The C library's declaration ends before these fields.
 const NOT_SENT_AT: usize = 144;
 const BYTES_SENT_AT: usize = 200;
+const BYTES_RETRANSMITTED_AT: usize = 208;
 
 /// See the module.
 #[derive(Default)]
@@ -105,7 +106,7 @@ fn write_position(pid: i32, number: RawFd, target: &Path) -> Option<u64> {
 
 /// `None`: it is no TCP socket.
 fn bytes_written(socket: &OwnedFd) -> Option<u64> {
-    let mut info = [0_u8; BYTES_SENT_AT + 8];
+    let mut info = [0_u8; BYTES_RETRANSMITTED_AT + 8];
     let mut length = info.len() as libc::socklen_t;
     // SAFETY: the kernel writes at most `length` bytes, which is the size of `info`.
     let result = unsafe {
@@ -120,6 +121,27 @@ fn bytes_written(socket: &OwnedFd) -> Option<u64> {
     if result != 0 {
         return None;
     }
+    written_in(&info)
+}
+
+/// Linux counts the bytes of each retransmission as sent.
+fn written_in(info: &[u8]) -> Option<u64> {
     let not_sent = u32::from_ne_bytes(*info[NOT_SENT_AT..].first_chunk()?);
-    Some(u64::from_ne_bytes(*info[BYTES_SENT_AT..].first_chunk()?) + u64::from(not_sent))
+    let sent = u64::from_ne_bytes(*info[BYTES_SENT_AT..].first_chunk()?);
+    let retransmitted = u64::from_ne_bytes(*info[BYTES_RETRANSMITTED_AT..].first_chunk()?);
+    Some(sent.saturating_sub(retransmitted) + u64::from(not_sent))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn retransmitted_bytes_were_written_only_once() {
+        let mut info = [0_u8; BYTES_RETRANSMITTED_AT + 8];
+        info[NOT_SENT_AT..][..4].copy_from_slice(&24_u32.to_ne_bytes());
+        info[BYTES_SENT_AT..][..8].copy_from_slice(&6_000_u64.to_ne_bytes());
+        info[BYTES_RETRANSMITTED_AT..].copy_from_slice(&5_000_u64.to_ne_bytes());
+        assert_eq!(written_in(&info), Some(1_024));
+    }
 }
