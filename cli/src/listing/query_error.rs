@@ -11,6 +11,8 @@ pub(crate) enum QueryError {
     Fatal(String),
     /// As `Value`, without the name of the program.
     Bare(String),
+    /// An operand that the command does not take. The command also prints its usage.
+    UnexpectedOperand(String),
     /// The user has asked for the possible values. The exit code is 0.
     Choices { title: &'static str, lines: String },
 }
@@ -22,6 +24,7 @@ impl QueryError {
             Self::Value(text) => reporter.error(text),
             Self::Fatal(text) => reporter.fatal(text),
             Self::Bare(text) => reporter.bare(text),
+            Self::UnexpectedOperand(word) => reporter.error(&format!("Unrecognized option: {word}")),
             Self::Choices { title, lines } => {
                 reporter.bare(title);
                 return u8::from(!to_stdout(lines));

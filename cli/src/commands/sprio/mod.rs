@@ -29,7 +29,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(query) => query,
         Err(error) => {
             let code = error.report(reporter);
-            if matches!(&error, QueryError::Value(text) if text.starts_with("Unrecognized option")) {
+            if matches!(error, QueryError::UnexpectedOperand(_)) {
                 let _printed = to_stdout(&usage(&SPRIO));
             }
             return code;

@@ -28,7 +28,7 @@ impl PriorityQuery {
         // The value of -j is optional, so that getopt leaves it among the operands: `sprio -j 5`.
         let operand = parsed.operands.first().map(String::as_str);
         if let Some(word) = operand.filter(|_| !parsed.has("jobs")) {
-            return Err(QueryError::Value(format!("Unrecognized option: {word}")));
+            return Err(QueryError::UnexpectedOperand(word.to_owned()));
         }
         let jobs = parsed.last("jobs").map(|value| value.or(operand).unwrap_or_default()).unwrap_or_default();
         let id = |word: &String| word.parse().map_err(|_| QueryError::Value(format!("Invalid job id: {word}")));

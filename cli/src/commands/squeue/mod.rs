@@ -26,7 +26,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
     let mut query = match ListQuery::read(options) {
         Ok(query) => query,
         Err(error) => {
-            if matches!(&error, QueryError::Value(text) if text.starts_with("Unrecognized option")) {
+            if matches!(error, QueryError::UnexpectedOperand(_)) {
                 let _printed = to_stdout(&usage(&SQUEUE));
             }
             return error.report(reporter);

@@ -57,7 +57,7 @@ impl ListQuery {
         let jobs = after("jobs").filter(|text| !text.is_empty()).or_else(|| options.text("jobs", "SQUEUE_JOBS"));
         // Operands are only allowed with -j and -s.
         if let Some(word) = operand.filter(|_| !parsed.has("jobs") && !parsed.has("steps")) {
-            return Err(QueryError::Value(format!("Unrecognized option: {word}")));
+            return Err(QueryError::UnexpectedOperand(word.to_owned()));
         }
         let mut unknown_users = Vec::new();
         let (notation, is_only_state) = (Notation::read(parsed)?, parsed.has("only-job-state"));
