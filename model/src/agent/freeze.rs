@@ -35,9 +35,8 @@ impl Agent {
     }
 
     /// Whether the supervisors of the attempt try to freeze. One that fails kills its step, which ends the attempt.
-    pub(super) fn can_freeze(&self, row: &AttemptRow) -> bool {
-        let facts = row.prepare.as_ref().and_then(|prepare| prepare.facts.as_ref());
-        self.options.has_freezer && row.phase() == Phase::Prepared && facts.is_some_and(|facts| facts.freezes)
+    fn can_freeze(&self, row: &AttemptRow) -> bool {
+        self.options.has_freezer && began_with_freezing(row)
     }
 
     /// The lease has ended at `since_ms`. Kills the work that cannot be frozen.
@@ -97,7 +96,7 @@ impl Agent {
     /// Follows each renewal, because a supervisor may have seen the end of the lease a moment before it arrived.
     pub(super) fn thaw_steps(&self, until_ms: u64, out: &mut Vec<Action>) {
         let mut steps = Vec::new();
-        for row in self.attempts.values().filter(|row| self.can_freeze(row)) {
+        for row in self.attempts.values().filter(|row| began_with_freezing(row)) {
             let live = row.steps.iter().filter(|step| step.exit.is_none());
             steps.extend(live.map(|step| step_key(row.key(), step.step)));
         }
@@ -105,4 +104,10 @@ impl Agent {
             out.push(Action::Thaw { steps, until_ms });
         }
     }
+}
+
+/// Its steps may be frozen, even if the configuration has lost its freezer since.
+pub(super) fn began_with_freezing(row: &AttemptRow) -> bool {
+    let facts = row.prepare.as_ref().and_then(|prepare| prepare.facts.as_ref());
+    row.phase() == Phase::Prepared && facts.is_some_and(|facts| facts.freezes)
 }

@@ -19,6 +19,7 @@ use std::collections::VecDeque;
 use muster_proto::durable::EndCause;
 use muster_proto::wire;
 
+use super::freeze::began_with_freezing;
 use super::row::record;
 use super::{Action, Agent, AttemptKey, AttemptRow, EndingRow, Phase};
 
@@ -117,7 +118,7 @@ impl Agent {
         self.end_lease_if_due(now, &mut out);
         // Without the end of the lease, it is not known whether the steps are frozen.
         let may_be_frozen =
-            self.is_leased() && self.attempts.values().any(|row| self.can_freeze(row) && row.has_live_steps());
+            self.is_leased() && self.attempts.values().any(|row| began_with_freezing(row) && row.has_live_steps());
         if until_ms == 0 && may_be_frozen {
             self.frozen_since_ms = Some(now);
         }

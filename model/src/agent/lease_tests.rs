@@ -354,13 +354,21 @@ fn frozen_work_is_killed_without_a_thaw_in_every_other_case() {
 
 #[test]
 fn a_restarted_daemon_asks_about_frozen_work_also_without_the_file_of_the_lease() {
-    for until_ms in [21_000, 0] {
+    for (until_ms, has_freezer) in [(21_000, true), (0, true), (0, false)] {
         let found = vec![FoundStep { step: STEP, found: SupervisorState::Lives }];
-        let options = AgentOptions { has_freezer: true, ..OPTIONS };
+        let options = AgentOptions { has_freezer, ..OPTIONS };
         let (mut agent, _) = Agent::restore(options, "boot", frozen().snapshot(), found, 40_000);
         assert_eq!(fate(&agent.resume_lease(until_ms, 40_000)), [""; 0]);
         assert_eq!(fate(&renewed(&mut agent, 1, 41_000, 41_100)), ["killed"]);
     }
+}
+
+#[test]
+fn confirmed_work_is_thawed_although_the_configuration_has_lost_its_freezer() {
+    let mut agent = frozen();
+    agent.set_options(OPTIONS);
+    agent.on(Input::Beat { seq: 3 }, 30_000);
+    assert_eq!(fate(&agent.on(confirmation(3, 1), 30_100)), ["thawed"]);
 }
 
 /// An agent whose frozen job was confirmed at 30,100.
