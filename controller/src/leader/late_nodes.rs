@@ -12,20 +12,20 @@ use tokio::time::Instant;
 use super::term::Term;
 use crate::node_sessions::heartbeat_ms;
 
-/// Two heartbeats at most, and a lease has at least four. It is also enough for a node that returns to report what it has frozen.
-const FREEZE_SILENCE: Duration = Duration::from_secs(10);
+/// Two heartbeats at most, and a lease has at least four. It is also enough for a node that returns to send its reports.
+const RECENT_SILENCE: Duration = Duration::from_secs(10);
 
-/// The nodes that may have frozen their jobs without this leader's knowledge, with the time when each was last silent.
+/// The nodes whose jobs may have ended or been frozen without this leader's knowledge, with the time when each was last silent.
 #[derive(Default)]
 pub(super) struct RecentlySilent(BTreeMap<u32, Instant>);
 
 impl RecentlySilent {
     pub(super) fn includes(&mut self, term: &Term, node: u32) -> bool {
-        let is_late = term.member.heartbeats.silence(node).is_none_or(|(_, silence)| silence >= FREEZE_SILENCE);
+        let is_late = term.member.heartbeats.silence(node).is_none_or(|(_, silence)| silence >= RECENT_SILENCE);
         if is_late || term.member.sessions.link(node).is_none() {
             self.0.insert(node, Instant::now());
         }
-        self.0.get(&node).is_some_and(|at| at.elapsed() < FREEZE_SILENCE)
+        self.0.get(&node).is_some_and(|at| at.elapsed() < RECENT_SILENCE)
     }
 }
 

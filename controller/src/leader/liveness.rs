@@ -112,10 +112,11 @@ fn due(term: &Term, limit: Duration, listened: Duration, standstill: &Standstill
             && (silence < limit || !term.member.local.read(|cluster| cluster.has_unlost_work(node)));
         let counted = standstill.counted(node.index(), silence);
         let mut verdict = judge(node, Hearing { heard, silence, counted, listened, is_lost }, limit);
-        if let Some(command::Body::LoseNode(lose)) = &mut verdict
-            && Feature::JobRecovery.is_in(level)
-        {
-            lose.silent_ms = silence.as_millis() as u64;
+        let silent_ms = silence.as_millis() as u64;
+        match &mut verdict {
+            Some(command::Body::LoseNode(lose)) if Feature::JobRecovery.is_in(level) => lose.silent_ms = silent_ms,
+            Some(command::Body::SuspectNode(mark)) if Feature::SilentRuns.is_in(level) => mark.silent_ms = silent_ms,
+            _ => {}
         }
         due.extend(verdict);
     }
@@ -188,7 +189,7 @@ fn judge(node: &Node, hearing: Hearing, limit: Duration) -> Option<command::Body
         return Some(command::Body::LoseNode(LoseNode { node: index, epoch, why, ..LoseNode::default() }));
     }
     if listened >= suspect_after && !node.row.not_responding {
-        return Some(command::Body::SuspectNode(SuspectNode { node: index, epoch }));
+        return Some(command::Body::SuspectNode(SuspectNode { node: index, epoch, silent_ms: 0 }));
     }
     None
 }

@@ -7,6 +7,7 @@
 //! No duty keeps what the next leader would need.
 
 mod absent_nodes;
+mod awaited_nodes;
 mod buffer_call;
 mod buffers;
 mod calls;

@@ -1,7 +1,7 @@
-//! Stops `SlurmdTimeout` while more than three nodes are silent and the leader hears none (docs/adr/0091).
+//! Stops `SlurmdTimeout` while many nodes are silent and the leader hears none (docs/adr/0091).
 //!
 //! The fault is then more likely the leader's own, and the jobs could run nowhere else. That is not so for a node whose
-//! jobs sleeping nodes could take, so its timeout goes on.
+//! jobs sleeping nodes or new cloud nodes could take, so its timeout goes on.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -11,9 +11,6 @@ use tokio::time::Instant;
 
 use super::late_nodes::{late_after, late_nodes};
 use super::term::Term;
-
-/// So many nodes may be all that a small cluster has, and fail together by chance.
-const SILENT_BY_CHANCE_MAX: usize = 3;
 
 /// For how long the timeout of each node has stood still during its present silence.
 #[derive(Default)]
@@ -66,12 +63,13 @@ fn find(term: &Term) -> BTreeSet<u32> {
             return BTreeSet::new();
         }
         let mut silent = late_nodes(term, cluster, now_ms);
-        if silent.len() <= SILENT_BY_CHANCE_MAX {
+        if silent.len() <= cluster.failures_by_chance_max() as usize {
             return BTreeSet::new();
         }
         silent.retain(|node| node.row.base() != NodeBase::Down || cluster.has_unlost_work(node));
         let replaceable = cluster.replaceable_by_sleepers(&silent);
-        silent.iter().map(|node| node.index()).filter(|node| !replaceable.contains(node)).collect()
+        silent.retain(|node| !replaceable.contains(&node.index()) && !cluster.is_replaceable_in_cloud(node));
+        silent.iter().map(|node| node.index()).collect()
     })
 }
 

@@ -1,15 +1,12 @@
 //! Time: ends jobs whose limits or deadlines have passed, charges running jobs, brings reservations forward, and
 //! begins time slices. Apply checks each against cluster time.
 
-use std::time::Duration;
-
 use muster_model::cluster::TURNS_MAX;
 use muster_proto::durable::{
     AdvanceReservations, AdvanceUsage, ExpireJobs, GiveTurns, NextOccurrence, PurgeRequests, command,
 };
-use tokio::time::Instant;
 
-use super::late_nodes::RecentlySilent;
+use super::awaited_nodes::AwaitedNodes;
 use super::reservation_programs;
 use super::term::Term;
 use crate::services::{next_start_ms, utc_offset_s};
@@ -17,17 +14,10 @@ use crate::services::{next_start_ms, utc_offset_s};
 /// Jobs in one command. Further ones follow in the next round.
 const TOGETHER_MAX: usize = 1_000;
 
-/// A new leader waits so long at most for the nodes with jobs. They try to connect every few seconds.
-const REPORTS_WAIT_MAX: Duration = Duration::from_secs(15);
-/// Charges wait longer for them, because a charge is not taken back. This is the default of `PriorityCalcPeriod`.
-const CHARGES_WAIT_MAX: Duration = Duration::from_secs(300);
-
 pub(super) async fn run(term: Term) {
     let look_again = term.controller.settings.timers.look_again;
     let mut slice_ms = 0;
-    let mut recently_silent = RecentlySilent::default();
-    let mut awaited = Awaited::at_start(&term);
-    await_reports(&term, &mut awaited, look_again).await;
+    let mut awaited = AwaitedNodes::at_start(&term);
     loop {
         if term.member.proposer.time_lags() {
             // Nothing was proposed for long, or all controllers were down. This command changes nothing, but its time stamp moves cluster time.
@@ -38,23 +28,12 @@ pub(super) async fn run(term: Term) {
                 .await;
         }
         let now_ms = term.member.now_ms();
-        let is_early = term.controller.settings.timers.advance_usage.is_some_and(|every| {
-            u128::from(now_ms.saturating_sub(term.member.local.read(|cluster| cluster.meta().usage_ms)))
-                >= every.as_millis()
-        });
-        let may_charge = awaited.is_over(&term, CHARGES_WAIT_MAX);
-        if may_charge && (is_early || term.member.local.read(|cluster| cluster.is_usage_due(now_ms))) {
-            let advance = command::Body::AdvanceUsage(AdvanceUsage { utc_offset_s: utc_offset_s(now_ms) });
-            let _ = term.member.proposer.propose_as_leader(advance).await;
+        let more = expire_jobs(&term, &mut awaited, now_ms).await;
+        advance_reservations(&term, &mut awaited, now_ms).await;
+        // After the ends, which may be dated back as far as the last charge.
+        if !more && awaited.may_charge(&term) {
+            advance_usage(&term, now_ms).await;
         }
-        let is_silent = |node| recently_silent.includes(&term, node);
-        let uids = term.member.local.read(|cluster| cluster.due_unless_frozen(now_ms, TOGETHER_MAX, is_silent));
-        let more = uids.len() >= TOGETHER_MAX;
-        if !uids.is_empty() {
-            let _ =
-                term.member.proposer.propose_as_leader(command::Body::ExpireJobs(ExpireJobs { sluids: uids })).await;
-        }
-        advance_reservations(&term, now_ms).await;
         give_turns(&term, now_ms, &mut slice_ms).await;
         if !more {
             tokio::time::sleep(look_again).await;
@@ -62,47 +41,28 @@ pub(super) async fn run(term: Term) {
     }
 }
 
-/// The nodes with jobs that this leader has not heard yet. Their jobs may have ended while no controller answered.
-/// Until the nodes have said so, such jobs would be charged, and could be taken for jobs that exceeded their limit.
-struct Awaited {
-    nodes: Vec<u32>,
-    since: Instant,
+/// Returns whether further jobs are due.
+async fn expire_jobs(term: &Term, awaited: &mut AwaitedNodes, now_ms: u64) -> bool {
+    let sluids = term.member.local.read(|cluster| {
+        let is_silent = |node, due_ms| awaited.is_silent(term, cluster, node, due_ms, now_ms);
+        cluster.due_unless_silent(now_ms, TOGETHER_MAX, is_silent)
+    });
+    let more = sluids.len() >= TOGETHER_MAX;
+    if !sluids.is_empty() {
+        let _ = term.member.proposer.propose_as_leader(command::Body::ExpireJobs(ExpireJobs { sluids })).await;
+    }
+    more
 }
 
-impl Awaited {
-    fn at_start(term: &Term) -> Self {
-        let nodes = term.member.local.read(|cluster| {
-            let busy = cluster.nodes.iter().filter(|node| node.is_reachable() && !node.allocations.is_empty());
-            busy.map(|node| node.index()).collect()
-        });
-        Self { nodes, since: Instant::now() }
-    }
-
-    /// Reports follow the opening of a session. So the wait is over one call after the last node has come.
-    fn is_over(&mut self, term: &Term, limit: Duration) -> bool {
-        if self.nodes.is_empty() || self.since.elapsed() >= limit {
-            return true;
-        }
-        let is_heard = |index: &u32| {
-            let node = term
-                .member
-                .local
-                .read(|cluster| cluster.nodes.get(*index).map(|it| (it.is_reachable(), it.row.unreported)));
-            node.is_none_or(|(is_reachable, owes_journal)| {
-                !is_reachable || (!owes_journal && term.member.sessions.link(*index).is_some())
-            })
-        };
-        self.nodes.retain(|index| !is_heard(index));
-        false
-    }
-}
-
-/// Waits for the nodes if a time limit has passed.
-async fn await_reports(term: &Term, awaited: &mut Awaited, look_again: Duration) {
-    let now_ms = term.member.now_ms().max((term.controller.platform.wall_ms)());
-    let is_due = term.member.local.read(|cluster| !cluster.due(now_ms, 1).is_empty());
-    while is_due && !awaited.is_over(term, REPORTS_WAIT_MAX) {
-        tokio::time::sleep(look_again).await;
+async fn advance_usage(term: &Term, now_ms: u64) {
+    let is_due = term.member.local.read(|cluster| {
+        let passed_ms = u128::from(now_ms.saturating_sub(cluster.meta().usage_ms));
+        let is_early = term.controller.settings.timers.advance_usage.is_some_and(|it| passed_ms >= it.as_millis());
+        is_early || cluster.is_usage_due(now_ms)
+    });
+    if is_due {
+        let advance = command::Body::AdvanceUsage(AdvanceUsage { utc_offset_s: utc_offset_s(now_ms) });
+        let _ = term.member.proposer.propose_as_leader(advance).await;
     }
 }
 
@@ -122,8 +82,13 @@ async fn give_turns(term: &Term, now_ms: u64, served_ms: &mut u64) {
 }
 
 /// Ends, repeats and removes reservations, and replaces their nodes.
-async fn advance_reservations(term: &Term, now_ms: u64) {
-    let due = term.member.local.read(|cluster| cluster.reservations_due(now_ms));
+async fn advance_reservations(term: &Term, awaited: &mut AwaitedNodes, now_ms: u64) {
+    let due = term.member.local.read(|cluster| {
+        let mut is_silent = |node, due_ms| awaited.is_silent(term, cluster, node, due_ms, now_ms);
+        let mut due = cluster.reservations_due(now_ms);
+        due.retain(|row| !cluster.would_end_silent_job(row, now_ms, &mut is_silent));
+        due
+    });
     if due.is_empty() {
         return;
     }

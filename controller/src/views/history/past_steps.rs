@@ -50,7 +50,7 @@ impl<'m> PastSteps<'m> {
                 steps.insert(step_id_of(&step), step);
             }
         }
-        steps.values_mut().for_each(|step| settle(step, attempt));
+        steps.values_mut().for_each(|step| settle(step, &job.row, attempt));
         Ok(steps.into_values().collect())
     }
 

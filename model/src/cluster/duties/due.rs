@@ -1,16 +1,16 @@
 //! What is due because time has passed: expired jobs, and finished ones to purge.
 
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{Answer, EndCause, NodePhase};
+use muster_proto::durable::{Answer, EndCause};
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, done};
 use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::lifecycle::silent_runs::nodes_of;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::job_index::switch_wait_ends_ms;
-use crate::resources::UNLIMITED;
 
 /// Jobs that one command expires or purges.
 pub const DUE_MAX: usize = 1_000;
@@ -18,25 +18,22 @@ pub const DUE_MAX: usize = 1_000;
 impl Cluster {
     /// SLUIDs of up to `max` jobs whose time limit (including grace), deadline or wait for switches has passed at `now_ms`.
     pub fn due(&self, now_ms: u64, max: usize) -> Vec<u64> {
-        self.due_unless_frozen(now_ms, max, |_| false)
+        self.due_unless_silent(now_ms, max, |_, _| false)
     }
 
-    /// The same without jobs at their time limit that a silent node may have frozen. They get that time back when they
-    /// are thawed. `is_silent` takes the index of a node.
-    pub fn due_unless_frozen(&self, now_ms: u64, max: usize, mut is_silent: impl FnMut(u32) -> bool) -> Vec<u64> {
-        let freezes = self.freezes_steps() && self.has_freezers();
-        let has_lease = |index: u32| self.nodes.get(index).is_some_and(|node| node.row.lease_ms != 0);
-        let mut may_be_frozen = |job: &Job| {
-            let mut parts = job.running_attempt().into_iter().flat_map(|attempt| &attempt.nodes);
-            freezes
-                && parts.any(|part| part.phase() == NodePhase::Running && has_lease(part.node) && is_silent(part.node))
-        };
+    /// Leaves out the jobs at their time limit or deadline that have a silent node. Such a job may have ended, died or
+    /// been frozen before, and its nodes enforce the limit themselves. `is_silent` takes the index of a node, and the
+    /// time at which the job was due.
+    pub fn due_unless_silent(&self, now_ms: u64, max: usize, mut is_silent: impl FnMut(u32, u64) -> bool) -> Vec<u64> {
         let struck = self.jobs.due().take_while(|(at, _)| *at <= now_ms).map(|(_, sluid)| sluid);
         let wants_mail = |job: &Job| job.next_mark().is_some_and(|mark| mark.at_ms <= now_ms);
         struck
             .filter(|sluid| {
                 self.jobs.get(*sluid).is_some_and(|job| match self.expiry(job, now_ms) {
-                    Some(cause) => cause != EndCause::Timeout || !may_be_frozen(job),
+                    Some((EndCause::Timeout | EndCause::Deadline, due_ms)) => {
+                        !self.has_silent_node(job, |node| is_silent(node, due_ms))
+                    }
+                    Some(_) => true,
                     None => wants_mail(job) || gives_up_epilog(job, now_ms) || gives_up_switches(job, now_ms),
                 })
             })
@@ -51,36 +48,21 @@ impl Cluster {
         old.map(|(_, sluid)| sluid).filter(|sluid| self.may_purge(*sluid, now_ms)).take(max).collect()
     }
 
-    /// Grace period after a job's time limit, ms; `None`: unlimited.
-    pub fn over_time_limit_ms(&self, job: &Job) -> Option<u64> {
-        let of_partition =
-            self.partitions.get(&job.row.last_partition).and_then(|partition| partition.over_time_limit_ms);
-        of_partition.unwrap_or_else(|| self.settings().map_or(Some(0), |settings| settings.over_time_limit_ms))
+    /// Whether the job may have ended on a node that the leader does not hear.
+    pub(super) fn has_silent_node(&self, job: &Job, mut is_silent: impl FnMut(u32) -> bool) -> bool {
+        nodes_of(job).any(|index| self.nodes.get(index).is_some_and(|node| node.is_awake()) && is_silent(index))
     }
 
-    /// The same in seconds; `u32::MAX`: unlimited.
-    pub fn grace_s(&self, job: &Job) -> u32 {
-        self.over_time_limit_ms(job).map_or(UNLIMITED, |ms| u32::try_from(ms / 1_000).unwrap_or(UNLIMITED))
-    }
-
-    /// When the running attempt ends by its time limit, including grace.
-    pub fn ends_by_ms(&self, job: &Job) -> Option<u64> {
-        Some(job.limit_ends_ms()?.saturating_add(self.over_time_limit_ms(job)?))
-    }
-
-    fn expiry(&self, job: &Job, now_ms: u64) -> Option<EndCause> {
-        if job.deadline_ends_ms().is_some_and(|at| at <= now_ms) {
-            return Some(EndCause::Deadline);
-        }
-        let attempt = job.live_attempt().filter(|attempt| attempt.preempt_end_ms != 0 && attempt.end_ms == 0);
-        if attempt.is_some_and(|attempt| attempt.preempt_end_ms <= now_ms) {
-            return Some(EndCause::Preempted);
-        }
-        if job.leaves_ms().is_some_and(|at| at <= now_ms) {
-            return Some(EndCause::NodeFail);
-        }
-        let limit = self.ends_by_ms(job).into_iter().chain(job.stepless_ends_ms()).min();
-        limit.filter(|at| *at <= now_ms).map(|_| EndCause::Timeout)
+    /// Why the job has to end, and since when.
+    fn expiry(&self, job: &Job, now_ms: u64) -> Option<(EndCause, u64)> {
+        let preempted = job.live_attempt().filter(|attempt| attempt.preempt_end_ms != 0 && attempt.end_ms == 0);
+        let ends = [
+            (EndCause::Deadline, job.deadline_ends_ms()),
+            (EndCause::Preempted, preempted.map(|attempt| attempt.preempt_end_ms)),
+            (EndCause::NodeFail, job.leaves_ms()),
+            (EndCause::Timeout, self.ends_by_ms(job).into_iter().chain(job.stepless_ends_ms()).min()),
+        ];
+        ends.into_iter().filter_map(|(cause, at_ms)| Some((cause, at_ms?))).find(|(_, at_ms)| *at_ms <= now_ms)
     }
 
     pub(crate) fn expire_jobs(&mut self, sluids: &[u64]) -> CommandResult {
@@ -95,7 +77,7 @@ impl Cluster {
             if gives_up_epilog(&job, self.now_ms()) && budget.take(&job) {
                 self.end_epilog_wait(*sluid);
             }
-            let Some(cause) = self.expiry(&job, self.now_ms()) else { continue };
+            let Some((cause, due_ms)) = self.expiry(&job, self.now_ms()) else { continue };
             // The rest is still due, and follows in the next command.
             if !budget.take(&job) {
                 break;
@@ -110,7 +92,9 @@ impl Cluster {
                 let is_put_back =
                     cause == EndCause::Preempted && job.newest_attempt().is_some_and(|it| it.preempt_requeues);
                 let requeue = is_put_back || (cause == EndCause::NodeFail && job.may_requeue());
-                self.end_work(*sluid, Ending { requeue, ..Ending::of(cause) });
+                let is_overdue = matches!(cause, EndCause::Timeout | EndCause::Deadline);
+                let at_ms = if is_overdue { self.overdue_end_ms(&job, due_ms) } else { None };
+                self.end_work(*sluid, Ending { requeue, at_ms, ..Ending::of(cause) });
                 if gone {
                     self.edit_job(*sluid, |row| row.reason = u32::from(Reason::InactiveLimit.code()));
                 }

@@ -27,6 +27,21 @@ impl Cluster {
         self.reservations.rows().filter(|row| self.reservation_duty(row, now_ms).is_some()).cloned().collect()
     }
 
+    /// Whether the reservation has to end a job with a silent node. That job may have ended in time, so the reservation waits.
+    /// `is_silent` takes the index of a node, and the end of the reservation.
+    pub fn would_end_silent_job(
+        &self,
+        row: &ReservationRow,
+        now_ms: u64,
+        mut is_silent: impl FnMut(u32, u64) -> bool,
+    ) -> bool {
+        if self.reservation_duty(row, now_ms) != Some(ReservationDuty::End { ends_jobs: true }) {
+            return false;
+        }
+        let end_ms = window(row, now_ms).end;
+        self.jobs.running_in(&row.name).any(|job| self.has_silent_node(job, |node| is_silent(node, end_ms)))
+    }
+
     pub(crate) fn reservation_duty(&self, row: &ReservationRow, now_ms: u64) -> Option<ReservationDuty> {
         let window = window(row, now_ms);
         if row.deleted {
@@ -44,7 +59,8 @@ impl Cluster {
     fn end_duty(&self, row: &ReservationRow, over_ms: u64) -> Option<ReservationDuty> {
         let over_run_ms = self.settings().map_or(Some(0), |settings| settings.resv_over_run_ms);
         let over_run_ms = over_run_ms.filter(|_| !has_flag(row, Flag::Flex));
-        let is_over = over_run_ms.is_none_or(|most| over_ms >= most) || !self.jobs.run_in(&row.name);
+        let is_over =
+            over_run_ms.is_none_or(|most| over_ms >= most) || self.jobs.running_in(&row.name).next().is_none();
         is_over.then_some(ReservationDuty::End { ends_jobs: over_run_ms.is_some() })
     }
 

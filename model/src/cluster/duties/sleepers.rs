@@ -1,4 +1,4 @@
-//! Whether nodes that power saving has switched off could take the jobs of others.
+//! Whether the jobs of silent nodes could run elsewhere: on nodes that power saving has switched off, or on new cloud nodes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +11,12 @@ use crate::placement::{choice, idle};
 use crate::resources::BitSet;
 
 impl Cluster {
+    /// Whether it is a cloud node with jobs that may all be requeued. A provider takes such nodes back together, and has others.
+    pub fn is_replaceable_in_cloud(&self, node: &Node) -> bool {
+        let may_requeue = |sluid: &u64| self.jobs.get(*sluid).is_some_and(|job| job.may_requeue());
+        node.is_cloud() && !node.allocations.is_empty() && node.allocations.keys().all(may_requeue)
+    }
+
     /// The indexes of those `nodes` that have jobs, each of which may be requeued and fits on the sleeping nodes of its partition.
     /// That partition must have a sleeping node for each of its busy ones among `nodes`.
     pub fn replaceable_by_sleepers(&self, nodes: &[&Node]) -> BTreeSet<u32> {

@@ -4,6 +4,7 @@ use muster_proto::durable::{EndCause, NodePhase};
 
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::lifecycle::lost_result::vanished;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{has_returned, is_ending, node_is_over};
 use crate::cluster::tables::node::supersede;
@@ -65,9 +66,13 @@ impl Cluster {
                 row.attempts.last_mut().into_iter().for_each(|it| it.failed_node.clone_from(&name))
             });
         }
+        if self.has(Feature::UnconfirmedRuns) && self.has_unreported_node(attempt) {
+            return self.end_without_result(vanished(&job, attempt));
+        }
         self.blame_node(sluid, index);
         let requeue = job.may_requeue() || forces_requeue;
-        self.end_work(sluid, Ending { requeue, ..Ending::of(EndCause::NodeFail) });
+        let at_ms = self.end_with_node_ms(&job, index);
+        self.end_work(sluid, Ending { requeue, at_ms, ..Ending::of(EndCause::NodeFail) });
     }
 
     /// No process from an epoch before `epoch` is left on the node: the proof for P3.

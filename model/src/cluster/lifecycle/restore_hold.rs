@@ -50,7 +50,7 @@ impl Cluster {
             return;
         }
         let Some((_, attempt)) = self.placed(sluid) else { return };
-        if attempt.nodes.iter().any(|part| self.nodes.get(part.node).is_some_and(|node| node.row.unreported)) {
+        if self.has_unreported_node(attempt) {
             self.hold_after_restore(sluid);
         }
     }

@@ -3,7 +3,7 @@
 //! A running job is charged at each `AdvanceUsage` and at its end, each time for the seconds since the last time. So each
 //! second is counted once, also after a change of the leader.
 
-use muster_proto::durable::{Allocation, UsageSubject, usage_subject::Kind};
+use muster_proto::durable::{Allocation, Attempt, UsageSubject, usage_subject::Kind};
 
 use crate::accounting::{Group, Usage, Usages};
 use crate::cluster::tables::cluster::Cluster;
@@ -42,6 +42,11 @@ impl Cluster {
         // Reports count resources as they are, without `UsageFactor`.
         self.count_time(&subject(&job, &tres), &tres, from_s, to_s);
         self.count_reserved_use(job.newest_attempt().map_or(0, |attempt| attempt.reservation), &tres, from_s, to_s);
+    }
+
+    /// Usage that was charged is not taken back, so the attempt cannot have ended before this time.
+    pub(crate) fn charged_until_ms(&self, attempt: &Attempt) -> u64 {
+        self.meta.usage_ms.max(attempt.resized_ms).max(attempt.suspended_since_ms)
     }
 
     /// What the job's groups will have used if its work ends at `end_ms`. Other groups are left out.

@@ -396,7 +396,7 @@ impl Job {
     pub fn step_record(&self, step: &Step) -> StepRecord {
         let mut record = step.record();
         if let Some(attempt) = self.newest_attempt() {
-            settle(&mut record, attempt);
+            settle(&mut record, &self.row, attempt);
         }
         record
     }

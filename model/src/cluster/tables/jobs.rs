@@ -212,10 +212,10 @@ impl JobTable {
         sluids.filter_map(|sluid| self.get(*sluid))
     }
 
-    /// Whether a job runs in a reservation and is not being ended.
-    pub(crate) fn run_in(&self, reservation: &str) -> bool {
+    /// The jobs that run in a reservation and are not being ended.
+    pub(crate) fn running_in<'a>(&'a self, reservation: &'a str) -> impl Iterator<Item = &'a Arc<Job>> {
         let runs = |job: &Arc<Job>| matches!(job.state(), JobState::Running | JobState::Suspended);
-        self.of_reservation(reservation).any(|job| runs(job) && job.own_reservation() == Some(reservation))
+        self.of_reservation(reservation).filter(move |job| runs(job) && job.own_reservation() == Some(reservation))
     }
 
     /// Whether the state of a job's dependencies may change without an event: by time, or because a job with the same

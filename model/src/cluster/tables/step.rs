@@ -9,7 +9,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use muster_dialect::step::StepId;
 use muster_proto::durable::{
-    Attempt, AttemptNode, EndCause, NodeAllocation, NodePhase, StepNode, StepProgress, StepRecord, StepSpec, StepState,
+    Attempt, AttemptNode, EndCause, JobRow, NodeAllocation, NodePhase, StepNode, StepProgress, StepRecord, StepSpec,
+    StepState,
 };
 
 use crate::cluster::tables::job::node_is_over;
@@ -73,7 +74,7 @@ impl Step {
 
 /// Marks `record` as ended if the attempt is over on all nodes that did not report the step's end. If one of
 /// them never launched the step, it was cancelled with its job. This is for views: apply does not call it.
-pub fn settle(record: &mut StepRecord, attempt: &Attempt) {
+pub fn settle(record: &mut StepRecord, job: &JobRow, attempt: &Attempt) {
     let progress = record.progress.get_or_insert_default();
     if progress.state() == StepState::Ended {
         return;
@@ -87,8 +88,13 @@ pub fn settle(record: &mut StepRecord, attempt: &Attempt) {
     let open = (0..).zip(&record.nodes).filter(|(at, _)| !ended.contains(*at));
     let Some(last) = open.map(|(_, part)| over.get(&part.node)).collect::<Option<Vec<_>>>() else { return };
     progress.set_state(StepState::Ended);
-    progress.end_ms = last.iter().map(|node| node.since_ms).max().unwrap_or(0).max(progress.start_ms);
     let died = last.iter().any(|node| node.phase() == NodePhase::ProvenDead);
+    let mut end_ms = last.iter().map(|node| node.since_ms).max().unwrap_or(0);
+    // The proof may come hours after the run's end. Rows from before level 14 show what they have always shown.
+    if died && attempt.end_ms != 0 && job.run_values.is_some() {
+        end_ms = end_ms.min(attempt.end_ms);
+    }
+    progress.end_ms = end_ms.max(progress.start_ms);
     let started = BitSet::from_bytes(&progress.started);
     let was_launched = (0..).zip(&record.nodes).all(|(at, _)| started.contains(at));
     let cause = match (died, was_launched) {

@@ -318,7 +318,7 @@ fn without_a_delay_the_storm_guard_counts_nodes_that_are_silent_and_not_lost_yet
         scene.run(batch(), &[(0, 1)]);
         for node in 1..=silent {
             let epoch = scene.cluster.nodes.get(node).unwrap().row.epoch;
-            scene.lead(Body::SuspectNode(muster_proto::durable::SuspectNode { node, epoch }));
+            scene.lead(Body::SuspectNode(muster_proto::durable::SuspectNode { node, epoch, silent_ms: 0 }));
         }
         scene.lose(0);
         work(&mut scene, None);

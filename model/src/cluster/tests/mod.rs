@@ -56,6 +56,7 @@ mod resize;
 mod resources_level;
 mod restore_holds;
 mod run_values;
+mod silent_runs;
 mod slurm_habits;
 mod slurm_move;
 mod step_nodes;

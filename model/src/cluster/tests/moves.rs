@@ -162,7 +162,7 @@ pub(crate) fn play(scene: &mut Scene, a_move: &Move) {
         Move::Lose(node) => drop(scene.lose(index(node))),
         Move::Suspect(node) => {
             let epoch = epoch(scene, node);
-            scene.lead(Body::SuspectNode(SuspectNode { node: index(node), epoch }));
+            scene.lead(Body::SuspectNode(SuspectNode { node: index(node), epoch, silent_ms: 0 }));
         }
         Move::Return(node) => {
             let epoch = epoch(scene, node);

@@ -135,7 +135,7 @@ fn a_silent_node_takes_no_work_and_keeps_what_it_has() {
     let mut scene = Scene::up();
     let sluid = scene.run(batch(), &[(0, 1)]);
     let epoch = scene.cluster.nodes.get(0).unwrap().row.epoch;
-    scene.lead(Body::SuspectNode(SuspectNode { node: 0, epoch }));
+    scene.lead(Body::SuspectNode(SuspectNode { node: 0, epoch, silent_ms: 0 }));
     assert_eq!(scene.long_state(sluid), "RUNNING");
     assert!(!scene.cluster.nodes.get(0).unwrap().is_usable());
     scene.register(0, "boot-1", 1);

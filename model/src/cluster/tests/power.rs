@@ -90,6 +90,22 @@ fn a_sleeping_node_replaces_only_one_busy_node() {
     }
 }
 
+#[test]
+fn a_cloud_node_is_replaceable_only_if_all_its_jobs_may_be_requeued() {
+    let mut scene = Scene::with(&format!("{CONF}{PROGRAMS}").replace("slow State=UNKNOWN", "slow State=CLOUD"));
+    set(&mut scene, "n3", "POWER_UP");
+    calls_after(&mut scene, 0);
+    let is_replaceable = |scene: &Scene, index| scene.cluster.is_replaceable_in_cloud(node(scene, index));
+    for index in [0, 2] {
+        scene.register(index, "boot-1", 1);
+        assert!(!is_replaceable(&scene, index), "no job would gain");
+        scene.run(batch(), &[(index, 1)]);
+    }
+    assert_eq!([0, 2].map(|index| is_replaceable(&scene, index)), [false, true]);
+    scene.run(changed(batch(), |spec| spec.requeue = Some(false)), &[(2, 2)]);
+    assert!(!is_replaceable(&scene, 2));
+}
+
 fn waiting_on(scene: &mut Scene, index: u32) -> u64 {
     let sluid = scene.submit(changed(batch(), |spec| spec.timing.time_limit_s = Some(60)));
     scene.place(sluid, &[(index, 1)]).unwrap();

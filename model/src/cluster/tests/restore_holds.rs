@@ -1,7 +1,9 @@
 //! After a restore or a forced recovery, older jobs wait for a person before they start or restart.
 
 use muster_proto::durable::adoption_row::Outcome as Adoption;
-use muster_proto::durable::{BeginGeneration, EndCause, JobField, JobTarget, NodeAttempt, UpdateJob, command::Body};
+use muster_proto::durable::{
+    BeginGeneration, EndCause, JobField, JobSpec, JobTarget, NodeAttempt, RaiseFeatureLevel, UpdateJob, command::Body,
+};
 
 use super::adoption::{found, report, result};
 use crate::cluster::testing::*;
@@ -143,14 +145,37 @@ fn a_released_job_is_held_again_if_a_later_node_still_has_its_run() {
 }
 
 #[test]
-fn a_job_that_fails_with_its_node_is_held_only_if_the_node_has_not_reported() {
-    let mut scene = newest_scene();
-    let [unknown, known] = [0, 1].map(|node| scene.run(changed(batch(), |it| it.requeue = Some(true)), &[(node, 1)]));
-    begin_generation(&mut scene, true);
-    report(&mut scene, 1, vec![found(known, 2, "n2", 1)]);
-    for node in [0, 1] {
-        scene.register(node, "boot-2", 1);
+fn a_run_that_fails_with_a_node_has_a_lost_result_if_one_of_its_nodes_has_not_reported() {
+    let failures: [fn(&mut Scene, u32) -> Outcome; 3] = [
+        |scene, node| scene.register(node, "boot-2", 1),
+        |scene, node| scene.register(node, "boot-1", 2),
+        |scene, node| scene.lose(node),
+    ];
+    for (fail, holds_jobs) in failures.into_iter().flat_map(|fail| [(fail, true), (fail, false)]) {
+        let mut scene = newest_scene();
+        let again = |spec: JobSpec| JobSpec { requeue: Some(true), ..spec };
+        let unknown = scene.run(again(batch()), &[(0, 1)]);
+        let once = scene.run(changed(batch(), |it| it.requeue = Some(false)), &[(0, 2)]);
+        let known = scene.run(again(batch()), &[(1, 1)]);
+        let half_known = scene.run(again(on_nodes(2)), &[(2, 2), (1, 2)]);
+        begin_generation(&mut scene, holds_jobs);
+        report(&mut scene, 1, vec![found(known, 3, "n2", 1), found(half_known, 4, "n[2-3]", 2)]);
+        fail(&mut scene, 0);
+        fail(&mut scene, 1);
+        for sluid in [unknown, once, half_known] {
+            assert_eq!(scene.job(sluid).row.reason_detail, "ran after the snapshot, held");
+            assert_eq!(result(&scene, sluid), Some(Adoption::Held));
+        }
+        assert!(held(&scene).is_empty() && !scene.job(known).is_held());
     }
-    assert_eq!([unknown, known].map(|sluid| scene.long_state(sluid)), ["PENDING"; 2]);
-    assert_eq!(held(&scene), [unknown]);
+}
+
+#[test]
+fn at_level_13_such_a_run_gets_the_ordinary_hold() {
+    let mut scene = Scene::up();
+    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: 13 }));
+    let sluid = scene.run(changed(batch(), |it| it.requeue = Some(true)), &[(0, 1)]);
+    begin_generation(&mut scene, true);
+    scene.register(0, "boot-2", 1);
+    assert_eq!(held(&scene), [sluid]);
 }

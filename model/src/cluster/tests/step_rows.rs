@@ -112,13 +112,13 @@ fn a_step_whose_node_died_is_over_and_a_requeued_job_begins_without_steps() {
     let dead = muster_proto::durable::AttemptNode { phase: 6, since_ms: 9, ..Default::default() };
     let mut shown = past[0].clone();
     let attempt = muster_proto::durable::Attempt { nodes: vec![dead], ..Default::default() };
-    settle(&mut shown, &attempt);
+    settle(&mut shown, &scene.job(sluid).row, &attempt);
     let progress = shown.progress.unwrap();
     assert_eq!((progress.state(), progress.cause(), progress.end_ms), (StepState::Ended, EndCause::NodeFail, 9));
 
     let mut cancelled = past[0].clone();
     cancelled.progress.as_mut().unwrap().set_cause(EndCause::Cancelled);
-    settle(&mut cancelled, &attempt);
+    settle(&mut cancelled, &scene.job(sluid).row, &attempt);
     assert_eq!(cancelled.progress.unwrap().wait_status, 15, "with 0 it would be listed as COMPLETED");
 }
 

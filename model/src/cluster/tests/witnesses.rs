@@ -193,7 +193,9 @@ fn a_registration_needs_no_log_entry_only_if_it_would_change_nothing() {
         ("version", |_, it| it.version = "9".into()),
         ("hardware", |_, it| it.hardware.as_mut().unwrap().cpus = 2),
         ("lease", |_, it| it.lease_ms = 0),
-        ("suspected", |scene, _| drop(scene.lead(Body::SuspectNode(SuspectNode { node: 0, epoch: epoch(scene, 0) })))),
+        ("suspected", |scene, _| {
+            drop(scene.lead(Body::SuspectNode(SuspectNode { node: 0, epoch: epoch(scene, 0), silent_ms: 0 })))
+        }),
         ("lost", |scene, _| lose(scene, 0)),
         ("witness lost", |scene, _| lose(scene, members(&sets(scene, 0)[0])[0])),
     ];

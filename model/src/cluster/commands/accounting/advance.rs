@@ -84,7 +84,9 @@ impl Cluster {
             return true;
         }
         let must_end = |job: &Job| {
-            !job.live_attempt().is_some_and(is_ending) && check.is_used_up(&owner_of(job), &job.tres(check.inventory))
+            // A job on a silent node may have ended already.
+            let is_known_to_run = !job.live_attempt().is_some_and(is_ending) && !self.awaits_silent_node(job);
+            is_known_to_run && check.is_used_up(&owner_of(job), &job.tres(check.inventory))
         };
         let mut is_complete = true;
         let jobs = self.jobs.active().filter(|job| must_end(job)).take_while(|job| {

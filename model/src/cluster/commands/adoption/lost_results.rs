@@ -5,14 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use muster_dialect::state::JobState;
 use muster_proto::durable::adoption_row::Outcome;
-use muster_proto::durable::{AdoptAttempts, AdoptionRow, EndCause};
+use muster_proto::durable::{AdoptAttempts, AdoptionRow};
 
-use super::report::row_of_job;
 use crate::cluster::feature::Feature;
-use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::hold::count_from;
+use crate::cluster::lifecycle::lost_result::row_of_job;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::resources::array;
@@ -21,28 +19,6 @@ use crate::resources::array;
 const FORGOTTEN_TASKS_MAX: usize = 10_000;
 
 impl Cluster {
-    /// Ends a run of the snapshot at the time of the snapshot. `found` is its line in the list of the restore.
-    pub(super) fn end_without_result(&mut self, mut found: AdoptionRow) {
-        let (sluid, failed) = (found.sluid, Ending::of(EndCause::NodeFail));
-        let Some(job) = self.jobs.get(sluid).cloned().filter(|_| self.has(Feature::HoldLostResults)) else {
-            self.note_adoption(found);
-            return self.end_work(sluid, failed);
-        };
-        // An allocation cannot run again. It is held only for the jobs that depend on it.
-        let is_held = (job.has_script() || self.jobs.dependents().awaits(sluid)) && !job.spec().cron;
-        let at_ms = self.meta.adoption.map(|it| it.restored_ms.max(found.start_ms).max(self.meta.usage_ms));
-        if is_held {
-            found.set_outcome(Outcome::Held);
-        }
-        self.note_adoption(found);
-        self.end_work(sluid, Ending { requeue: is_held, at_ms, is_unknown: true, ..failed });
-        for component in job.components() {
-            if self.jobs.get(component).is_some_and(|it| it.state() == JobState::Pending) {
-                self.hold_as_run_before(component);
-            }
-        }
-    }
-
     /// Holds a waiting job that a node has run. Its next attempt gets a higher number, or the node would refuse it.
     pub(super) fn hold_after_run(&mut self, sluid: u64, number: u32) {
         let is_older = |job: &Job| job.newest_attempt().is_none_or(|newest| newest.number < number);

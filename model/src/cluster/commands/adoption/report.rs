@@ -13,11 +13,8 @@ use muster_proto::durable::adoption_row::Outcome;
 use muster_proto::durable::{AdoptAttempts, AdoptionRow, EndCause, NodeAttempt, NodePhase};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
+use crate::cluster::lifecycle::lost_result::vanished;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{Job, began_ms};
-
-/// Jobs in the list of a restore. Further ones are not adopted: every controller keeps the list in memory.
-const ADOPTIONS_MAX: usize = 1_000_000;
 
 impl Cluster {
     pub(crate) fn adopt_attempts(&mut self, report: &AdoptAttempts) -> ReportResult {
@@ -58,22 +55,9 @@ impl Cluster {
             return;
         }
         if attempt.cause() == EndCause::None {
-            let row = AdoptionRow { start_ms: began_ms(attempt), ..row_of_job(job, Outcome::Vanished) };
-            self.end_without_result(row);
+            self.end_without_result(vanished(job, attempt));
         }
         self.set_phase(sluid, report.node, NodePhase::Released, "it ended after the snapshot");
-    }
-
-    /// An adoption replaces what was noted before. Anything else does not.
-    pub(super) fn note_adoption(&mut self, row: AdoptionRow) {
-        let is_news = row.outcome() == Outcome::Adopted || self.adoptions.get(&row.sluid).is_none();
-        if is_news && (self.has_room_to_adopt() || self.adoptions.get(&row.sluid).is_some()) {
-            self.adoptions.put(row.sluid, row, &mut self.changed);
-        }
-    }
-
-    pub(super) fn has_room_to_adopt(&self) -> bool {
-        self.adoptions.len() < ADOPTIONS_MAX
     }
 }
 
@@ -87,16 +71,5 @@ pub(super) fn row_of(found: &NodeAttempt, outcome: Outcome) -> AdoptionRow {
         start_ms: found.start_ms,
         outcome: outcome.into(),
         why: String::new(),
-    }
-}
-
-pub(super) fn row_of_job(job: &Job, outcome: Outcome) -> AdoptionRow {
-    AdoptionRow {
-        sluid: job.sluid(),
-        attempt: job.newest_attempt().map_or(0, |attempt| attempt.number),
-        job: job.row.job_text(),
-        user: job.spec().identity.user_name.clone(),
-        outcome: outcome.into(),
-        ..AdoptionRow::default()
     }
 }

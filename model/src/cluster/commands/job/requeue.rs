@@ -57,7 +57,7 @@ impl Cluster {
         for component in job.components() {
             self.forfeit_priority(component);
         }
-        self.put_back(job, 0, hold, command.special_exit);
+        self.put_back(job, Ending::of(EndCause::Requeued), hold, command.special_exit);
         Ok(())
     }
 
@@ -104,21 +104,23 @@ impl Cluster {
     }
 
     /// The script has ended. Requeues the job if the site wants that for this exit code, and returns whether it did.
-    pub(crate) fn requeue_by_exit(&mut self, job: &Job, wait_status: u32) -> bool {
+    pub(crate) fn requeue_by_exit(&mut self, job: &Job, wait_status: u32, at_ms: Option<u64>) -> bool {
         let Some(config) = self.config().filter(|_| wait_status & 0x7f == 0) else { return false };
         let has = |list: &[String]| list.iter().any(|range| has_code(range, wait_status >> 8 & 0xff));
         let (again, held) = (has(&config.conf.requeue_exit), has(&config.conf.requeue_exit_hold));
         let requeues = (again || held) && self.jobs.components(job).all(|it| it.may_requeue());
         if requeues {
-            self.put_back(job, wait_status, (!again).then_some(HoldKind::User), !again);
+            let at_ms = if self.has(Feature::SilentRuns) { at_ms } else { None };
+            let ending = Ending { wait_status, at_ms, ..Ending::of(EndCause::Requeued) };
+            self.put_back(job, ending, (!again).then_some(HoldKind::User), !again);
         }
         requeues
     }
 
     /// Requeues all components, whether they run or have ended.
-    fn put_back(&mut self, job: &Job, wait_status: u32, hold: Option<HoldKind>, special_exit: bool) {
+    fn put_back(&mut self, job: &Job, ending: Ending, hold: Option<HoldKind>, special_exit: bool) {
         for sluid in job.components() {
-            self.end_work(sluid, Ending { requeue: true, wait_status, ..Ending::of(EndCause::Requeued) });
+            self.end_work(sluid, Ending { requeue: true, ..ending });
             self.requeue_finished(sluid);
             self.edit_job(sluid, |row| {
                 row.special_exit = special_exit;

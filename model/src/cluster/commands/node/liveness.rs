@@ -10,6 +10,7 @@ use crate::cluster::command_result::{CommandResult, Refusal, ReportResult, done,
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::automation::HELD_BACK;
 use crate::cluster::lifecycle::reboot::{is_down_for_reboot, is_rebooting};
+use crate::cluster::lifecycle::silent_runs::end_silence;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -35,6 +36,7 @@ impl Cluster {
     pub(crate) fn suspect_node(&mut self, command: &SuspectNode) -> ReportResult {
         self.check_epoch(command.node, command.epoch)?;
         self.edit_node(command.node, |row| row.not_responding = true);
+        self.begin_silence(command.node, command.silent_ms);
         Ok(done())
     }
 
@@ -95,7 +97,8 @@ impl Cluster {
         if !self.node_may_return(command.node) {
             return Err(stale("it is being fenced"));
         }
-        self.edit_node(command.node, |row| row.not_responding = false);
+        let now = self.now_ms();
+        self.edit_node(command.node, |row| end_silence(row, now));
         self.return_to_service(command.node);
         self.events.push(Event::ScheduleAgain);
         Ok(done())

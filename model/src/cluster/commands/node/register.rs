@@ -22,6 +22,7 @@ use crate::cluster::commands::node::proof::OUTLIVED;
 use crate::cluster::commands::node::{succession, topology};
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::{complete_reboot, is_down_for_reboot};
+use crate::cluster::lifecycle::silent_runs::end_silence;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::{HEALTH_CHECK, Node, clear_reason, supersede};
 
@@ -178,7 +179,7 @@ impl Cluster {
             row.boot_ms = command.boot_ms;
             row.start_ms = command.start_ms;
             row.address.clone_from(&command.address);
-            row.not_responding = false;
+            end_silence(row, now);
             row.last_busy_ms = if row.last_busy_ms == 0 { now } else { row.last_busy_ms };
         });
     }

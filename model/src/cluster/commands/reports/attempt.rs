@@ -204,6 +204,7 @@ impl Cluster {
         }
         let (requeue, ending) = (job.may_requeue(), is_ending(attempt) || has_returned(attempt, report.node));
         let recovers = job.recovers();
+        let at_ms = self.given_up_end_ms(job, report.node);
         if let Some(reading) = &report.energy {
             self.count_energy([(report.node, reading)].into_iter());
         }
@@ -229,7 +230,7 @@ impl Cluster {
             // The node released the attempt without an order to end it: its processes are gone.
             self.note_fault(report.node, FaultKind::GaveUp, "");
             self.blame_node(report.sluid, report.node);
-            self.end_work(report.sluid, Ending { requeue, ..Ending::of(EndCause::NodeFail) });
+            self.end_work(report.sluid, Ending { requeue, at_ms, ..Ending::of(EndCause::NodeFail) });
         }
         self.set_phase(report.sluid, report.node, NodePhase::Released, "");
         Ok(done())

@@ -129,10 +129,10 @@ impl Cluster {
             () if !report.exit.error.is_empty() => EndCause::LaunchFailed,
             () => EndCause::Exited,
         };
-        if cause == EndCause::Exited && self.requeue_by_exit(&job, status) {
+        let at_ms = self.late_end_ms(&job, report);
+        if cause == EndCause::Exited && self.requeue_by_exit(&job, status, at_ms) {
             return;
         }
-        let at_ms = self.late_end_ms(&job, report);
         self.end_work(report.sluid, Ending { wait_status: status, at_ms, ..Ending::of(cause) });
     }
 
@@ -146,10 +146,8 @@ impl Cluster {
     fn late_end_ms(&self, job: &Job, report: &RecordStepExit) -> Option<u64> {
         let (attempt, node) = (job.live_attempt()?, self.nodes.get(report.node)?);
         let end_ms = report.exit.end_ms;
-        // Usage that was charged is not taken back, so the job cannot have ended earlier.
-        let charged_ms = self.meta.usage_ms.max(attempt.resized_ms).max(attempt.suspended_since_ms);
         let is_late = (attempt.start_ms.max(attempt.resumed_ms)..node.row.registered_ms).contains(&end_ms);
-        is_late.then_some(end_ms.max(charged_ms))
+        is_late.then_some(end_ms.max(self.charged_until_ms(attempt)))
     }
 
     pub(crate) fn record_signalled(&mut self, report: &RecordSignalled) -> ReportResult {

@@ -52,9 +52,7 @@ impl Cluster {
 
     /// Ends the jobs that run in it, as far as the budget allows. Returns whether none is left.
     pub(super) fn end_jobs_of(&mut self, name: &str, budget: &mut Budget) -> bool {
-        let running = self.jobs.of_reservation(name).filter(|job| job.own_reservation() == Some(name));
-        let running = running.filter(|job| matches!(job.state(), JobState::Running | JobState::Suspended));
-        let running: Vec<_> = running.cloned().collect();
+        let running: Vec<_> = self.jobs.running_in(name).cloned().collect();
         for job in running {
             if !budget.take(&job) {
                 return false;

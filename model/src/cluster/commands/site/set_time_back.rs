@@ -134,6 +134,7 @@ fn shift_node(row: &mut NodeRow, shift: Shift) {
     shift.apply(power);
     shift.apply(row.feature_state.iter_mut().map(|it| &mut it.since_ms));
     shift.apply(row.fault_record.iter_mut().flat_map(|it| &mut it.launch_pauses).map(|it| &mut it.until_ms));
+    shift.apply(row.silence.iter_mut().flat_map(|it| [&mut it.since_ms, &mut it.until_ms]));
     shift.apply(row.resume_after.iter_mut().map(|it| &mut it.since_ms));
     [&mut row.reason_ms, &mut row.last_busy_ms, &mut row.registered_ms].into_iter().for_each(|ms| shift.apply([ms]));
 }

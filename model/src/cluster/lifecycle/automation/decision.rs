@@ -70,6 +70,11 @@ impl Cluster {
         decision
     }
 
+    /// So many nodes or jobs may fail at once by chance.
+    pub fn failures_by_chance_max(&self) -> u32 {
+        self.max_fences().max(ALIKE_MIN)
+    }
+
     /// If more nodes or jobs than this have the same symptom, the site is at fault.
     fn alike_max(&self, rule: AutomaticRule) -> u32 {
         match rule {
@@ -80,14 +85,14 @@ impl Cluster {
             | AutomaticRule::Hang
             | AutomaticRule::IdleGpus
             | AutomaticRule::Inactive
-            | AutomaticRule::ClosedPort => self.max_fences().max(ALIKE_MIN),
+            | AutomaticRule::ClosedPort => self.failures_by_chance_max(),
             // Slurm has these rules without such a bound, and sites rely on that.
             AutomaticRule::TimeoutLoss | AutomaticRule::PrologEpilog | AutomaticRule::Unspecified => u32::MAX,
         }
     }
 
     fn drained_max(&self, share: u32) -> u32 {
-        self.share_of_nodes(share).max(self.max_fences()).max(ALIKE_MIN)
+        self.share_of_nodes(share).max(self.failures_by_chance_max())
     }
 
     fn share_of_nodes(&self, share: u32) -> u32 {
