@@ -9,6 +9,7 @@ mod p10_always_on;
 mod p11_no_poison;
 mod p12_no_harm_on_a_guess;
 mod p13_one_path_is_enough;
+mod p14_results_are_true;
 mod p1_acked_is_durable;
 mod p2_exactly_once;
 mod p3_one_run_at_a_time;
@@ -32,6 +33,7 @@ pub(crate) use energy_counted_once::NODE_WATTS;
 
 use crate::oracle::Seen;
 use crate::oracle::accounts::PastRun;
+use crate::oracle::results::RecordedRun;
 pub use no_limit_exceeded::highest_loads;
 
 /// A job in a replica's state after healing.
@@ -74,6 +76,8 @@ pub struct FinalState {
     pub registers: BTreeMap<String, String>,
     /// Broken invariants of the state machine.
     pub broken: Vec<String>,
+    /// All runs that are over.
+    pub history: Vec<RecordedRun>,
     /// `None`: the run has no accounts.
     pub books: Option<Books>,
 }
@@ -98,6 +102,7 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
         ("P4 no-oversubscription", p4_no_oversubscription::check(seen)),
         ("P8 same-state", p8_same_state::check(states)),
         ("P11 no-poison", p11_no_poison::check(seen)),
+        ("P14 results-are-true", p14_results_are_true::check(seen, states)),
         ("no-second-run", no_second_run::check(seen)),
     ];
     // A restore loses what was acknowledged after its snapshot.
@@ -153,6 +158,7 @@ mod tests {
             jobs: jobs.iter().map(job).collect(),
             registers: BTreeMap::new(),
             broken: Vec::new(),
+            history: Vec::new(),
             books: None,
         }
     }

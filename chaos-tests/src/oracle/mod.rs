@@ -8,6 +8,7 @@ pub mod links;
 pub mod outages;
 pub mod racks;
 mod registers;
+pub mod results;
 pub mod site;
 pub mod training;
 
@@ -173,6 +174,8 @@ pub struct Seen {
     pub outages: outages::OutagesSeen,
     /// Empty without `--links` and `--each-link`.
     pub links: links::LinksSeen,
+    /// Empty without a restore or a long outage of all nodes.
+    pub results: results::ResultsSeen,
     /// Daemons that ended by themselves although they had no fault.
     pub ended: Vec<String>,
 }

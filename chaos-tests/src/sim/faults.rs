@@ -236,9 +236,12 @@ pub(crate) fn plan(seed: u64, shape: &Shape) -> Vec<Fault> {
     faults.extend(plan_broken_links(seed, shape));
     faults.extend(training::plan(seed, shape));
     if shape.restore {
-        // A node that has booted since cannot say what it ran.
-        faults.retain(|fault| !matches!(fault.what, What::RebootNode(_)));
-        faults.push(Fault { at_ms: dice.between(7_000, 12_000), for_ms: 100, what: What::Restore });
+        let at_ms = dice.between(7_000, 12_000);
+        faults.push(Fault { at_ms, for_ms: 100, what: What::Restore });
+        // The disaster is often a power cut, which reboots the nodes too.
+        if seed % 2 == 1 {
+            faults.extend((0..shape.nodes).map(|node| Fault { at_ms, for_ms: 1_000, what: What::RebootNode(node) }));
+        }
     }
     if shape.bad_day {
         faults = bad_day::after(faults, seed, shape);

@@ -3,9 +3,12 @@
 //!
 //! Neither holds the older jobs, so that only the reports of the nodes keep a job from running twice.
 
+use muster_model::cluster::{Cluster, Job};
+use muster_proto::durable::EndCause;
 use muster_raft_store::{OlderJobs, SoleVoter, StoreKind, recover, restore};
 use turmoil::Sim;
 
+use super::seats::look;
 use super::site::{CLIENT_PORT, REPLICA_PORT};
 use super::storm::{Storm, Undo};
 
@@ -53,6 +56,9 @@ impl Storm {
     pub(super) fn restore(&mut self, sim: &mut Sim<'_>, now_ms: u64) -> Vec<Undo> {
         let (world, all) = (self.world.clone(), self.world.changes.members());
         let Some(snapshot) = world.snapshot.get() else { return Vec::new() };
+        for (_, replica) in world.seats.replicas() {
+            world.oracle.seen().results.exited_before_restore.extend(look(&replica, exited_jobs));
+        }
         for name in &all {
             let _ = self.crash_controller(sim, now_ms, name.clone());
             self.put_new_disk(name);
@@ -69,6 +75,11 @@ impl Storm {
         let Some(leader) = leader else { return Vec::new() };
         self.world.changes.members().into_iter().filter(|name| *name != leader).collect()
     }
+}
+
+fn exited_jobs(cluster: &Cluster) -> Vec<u64> {
+    let has_exited = |job: &Job| job.is_over() && job.newest_attempt().is_some_and(|it| it.cause() == EndCause::Exited);
+    cluster.jobs.iter().filter(|job| has_exited(job)).map(|job| job.sluid()).collect()
 }
 
 fn sole_voter(name: &str, now_ms: u64) -> SoleVoter {

@@ -96,7 +96,9 @@ pub(crate) fn attempt(cluster: &Cluster, job: &Job) -> Option<(u32, Vec<String>)
 pub(crate) fn final_state(name: &str, replica: &Replica, committed: &Committed) -> FinalState {
     let (index, digest) = replica.digest();
     let books = super::books::books(replica);
+    let history = super::books::history(replica);
     look(replica, |cluster| FinalState {
+        history,
         books,
         name: name.to_owned(),
         index,

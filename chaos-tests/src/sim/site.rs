@@ -31,6 +31,10 @@ pub(crate) const FIRST_UID: u32 = 1_001;
 pub(crate) const CORES: u32 = 8;
 /// `SlurmdTimeout`: short, so that a partition of a few seconds loses a node.
 pub(crate) const SLURMD_TIMEOUT_S: u32 = 2;
+/// `SlurmdTimeout` in a long outage of all nodes. It runs again when the first node is back, and the last needs some seconds more.
+pub(crate) const OUTAGE_TIMEOUT_S: u32 = 8;
+/// The time with faults in such a run, virtual ms.
+const OUTAGE_PERIOD_MS: u64 = 30_000;
 
 /// `LeaseSec`: a partition of a few seconds ends the lease, an election does not. Longer than the time until a silent
 /// node is lost, so that a leader must wait for the end of the lease.
@@ -136,6 +140,7 @@ impl Shape {
         let shape = Self { replicas, nodes, fencing, leases, accounts, gangs, story: Some(story), ..Self::default() };
         // A leader needs eight seconds to find that it reaches no device.
         let shape = if story.leaders_bmc_links == BmcLink::Up { shape } else { Self { safety_ms: 22_000, ..shape } };
+        let shape = if story.outlasts_limits { Self { safety_ms: OUTAGE_PERIOD_MS, ..shape } } else { shape };
         let shape = story.training.map_or(shape, |training| shape.with_training(training));
         let shape = if story.cuts_links { shape.with_links(LinkFaults::Random) } else { shape };
         if story.witnesses { shape.with_witnesses() } else { shape }
@@ -178,6 +183,11 @@ impl Shape {
     #[must_use]
     pub fn with_bad_day(self) -> Self {
         Self { bad_day: true, safety_ms: 22_000, ..self }
+    }
+
+    /// Whether all nodes are away for longer than the time limits of some jobs.
+    pub(crate) fn outlasts_limits(&self) -> bool {
+        self.story.is_some_and(|story| story.outlasts_limits)
     }
 
     /// Whether programs have two versions. The older one founds the cluster.
@@ -264,6 +274,7 @@ impl Shape {
         let hosts: String = changes.members().iter().map(|name| format!("SlurmctldHost={name}\n")).collect();
         let timeout_s = match (self.crowd, self.bad_day) {
             (false, _) if self.training.is_some() => training::SLURMD_TIMEOUT_S,
+            (false, _) if self.outlasts_limits() => OUTAGE_TIMEOUT_S,
             (false, _) => SLURMD_TIMEOUT_S,
             (true, true) => 2 * SLURMD_TIMEOUT_S,
             (true, false) => 300,

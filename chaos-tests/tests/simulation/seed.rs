@@ -11,6 +11,12 @@ pub(crate) const STORY: &str = "--story";
 /// Runs of one seed until two agree.
 const RUNS_MAX: usize = 6;
 
+/// The first of the new seeds that `MUSTER_FIRST_SEED` asks for.
+pub(crate) fn new_first_seed() -> Option<u64> {
+    let seed = std::env::var("MUSTER_FIRST_SEED").ok()?;
+    Some(seed.parse().expect("MUSTER_FIRST_SEED is a number"))
+}
+
 /// Runs a seed, and returns its output.
 pub(crate) fn once(seed: u64, flags: &[&str]) -> String {
     once_with(&[flags, &[seed.to_string().as_str()]].concat())

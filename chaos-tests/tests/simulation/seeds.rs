@@ -1,7 +1,7 @@
 //! The whole cluster with faults, with the same seeds for each commit. `deploy/test full` and `cargo xtask soak` draw
 //! new ones. One seed of each kind runs twice, and must give the same trace.
 
-use crate::seed::{count, once, twice};
+use crate::seed::{count, new_first_seed, once, twice};
 use muster_chaos_tests::sim::Shape;
 
 /// Seeds for each commit: two of each kind.
@@ -157,5 +157,5 @@ fn check_part(part: u64) {
 }
 
 fn first_seed() -> u64 {
-    std::env::var("MUSTER_FIRST_SEED").map_or(FIRST_SEED, |seed| seed.parse().expect("MUSTER_FIRST_SEED is a number"))
+    new_first_seed().unwrap_or(FIRST_SEED)
 }

@@ -20,6 +20,7 @@ mod scaler;
 mod site;
 mod status;
 mod submitter;
+mod timed;
 mod trainer;
 mod wishes;
 mod writer;
@@ -119,6 +120,9 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
     users.extend((world.shape.site && !world.shape.upgrades()).then(|| tokio::spawn(external::run(world.clone()))));
     let lasts = world.shape.story.is_some_and(|story| story.lasting) || (world.shape.bad_day && world.shape.leases);
     users.extend(lasts.then(|| tokio::spawn(lasting::run(world.clone()))));
+    if world.shape.outlasts_limits() {
+        users.push(tokio::spawn(timed::run(world.clone())));
+    }
     for user in users {
         user.await?;
     }

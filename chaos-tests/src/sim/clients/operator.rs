@@ -26,10 +26,12 @@ pub(super) async fn run(world: World, stage: Stage) {
     let client = client(&world, SLURM_UID, "operator", world.shape.client_doors());
     // A new leader repeats the call that was under way, so the turn of the next controller would hardly come.
     let waits_for_devices = world.shape.story.is_some_and(|story| story.leaders_bmc_links != BmcLink::Up);
+    // A change of the leader at the beginning of an outage lengthens the charges.
+    let hands_over = world.shape.faults && !waits_for_devices && !world.shape.outlasts_limits();
     while !stage.is_closed() {
         sleep(Duration::from_millis(dice.between(50, 300))).await;
         hurry(&world, &client).await;
-        if world.shape.faults && !waits_for_devices && !stage.is_done() && dice.once_in(HAND_OVER_EVERY) {
+        if hands_over && !stage.is_done() && dice.once_in(HAND_OVER_EVERY) {
             let told = client.call(request::Body::TransferLeader(TransferLeader::default())).await;
             world
                 .trace

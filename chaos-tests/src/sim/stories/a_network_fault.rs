@@ -19,20 +19,3 @@ pub(super) const STORY: Story = Story {
     must_not_reach: &["strikes", "strikes without an open fence"],
     ..PLAIN
 };
-
-/// The leader hears no node, so `SlurmdTimeout` stands still. With most seeds, a node then needs longer to return than the
-/// two seconds of the simulation's timeout, which runs again when the first one is back.
-pub(super) const ALL_NODES: Story = Story {
-    name: "all-nodes-are-silent",
-    seed: 1,
-    faults: &[
-        fault(1_500, 11_000, What::CutNode(0)),
-        fault(1_500, 11_000, What::CutNode(1)),
-        fault(1_500, 11_000, What::CutNode(2)),
-        fault(1_500, 11_000, What::CutNode(3)),
-    ],
-    lasting: true,
-    must_reach: &["nodes cut off"],
-    must_not_reach: &["nodes lost"],
-    ..STORY
-};

@@ -21,6 +21,7 @@ mod a_user_who_asks_for_all_he_may;
 mod a_wrong_time_server;
 mod accounts_under_faults;
 mod all_lose_power_thrice;
+mod all_nodes_are_away;
 mod budgets_under_faults;
 mod devices_of_every_manner;
 mod disks_replaced_one_after_the_other;
@@ -81,6 +82,8 @@ pub struct Story {
     pub(super) heavy: bool,
     /// Whether a job runs on the first node from before the first fault, for the whole story.
     pub(super) lasting: bool,
+    /// Whether all nodes are away for longer than the time limits of some jobs, whose recorded times are then checked.
+    pub(super) outlasts_limits: bool,
     /// Whether controllers start with the older program.
     pub(super) upgrades: bool,
     /// Counts that must not be 0. Otherwise the story did not test its subject.
@@ -101,7 +104,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 61] = [
+pub const ALL: [&Story; 64] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_job_that_recovers::SILENT_NODE,
@@ -121,7 +124,6 @@ pub const ALL: [&Story; 61] = [
     &a_leader_without_a_route_to_bmcs::ONE_WAY,
     &a_leader_without_a_route_to_bmcs::LEADER_DIES,
     &a_network_fault::STORY,
-    &a_network_fault::ALL_NODES,
     &a_node_lost_as_it_returns::STORY,
     &a_power_cut_as_logs_are_purged::STORY,
     &a_power_cut_between_rows_and_log::STORY,
@@ -131,6 +133,10 @@ pub const ALL: [&Story; 61] = [
     &a_wrong_time_server::STORY,
     &accounts_under_faults::STORY,
     &all_lose_power_thrice::STORY,
+    &all_nodes_are_away::CUT_OFF,
+    &all_nodes_are_away::WITHOUT_POWER,
+    &all_nodes_are_away::LEADER_DIES,
+    &all_nodes_are_away::FEWER_THAN_MAX_FENCES,
     &budgets_under_faults::STORY,
     &devices_of_every_manner::SLOW,
     &devices_of_every_manner::DEAD,
@@ -184,6 +190,7 @@ const PLAIN: Story = Story {
     repeats: false,
     heavy: false,
     lasting: false,
+    outlasts_limits: false,
     upgrades: false,
     must_reach: &[],
     must_not_reach: &[],
