@@ -14,7 +14,7 @@ flush ruleset
 table inet firewall { chain input { type filter hook input priority 0; tcp dport $1 reject with tcp reset; }; }
 RULES
 }
-is_held_back() { muster automation status | grep -q 'was not drained (its port is unreachable.*4 nodes have the same'; }
+is_held_back() { muster automation status | grep -q 'was not drained (its port is unreachable.*4 nodes have an unreachable port'; }
 
 close_ports 7001-7004
 eventually 150 is_held_back || fail "a decision to wait" "$(muster automation status)"

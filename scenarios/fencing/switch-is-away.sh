@@ -16,11 +16,11 @@ for name in n{1..5}; do
   cut_network "$name"
   sleep 0.8
 done
-await 30 '*was not set DOWN early (silent for * s), because [45] nodes have the same symptom*' muster status
+await 30 '*was not set DOWN early (silent for * s), because [45] nodes are silent. With more than 3, a shared fault is likely.*' muster status
 # The doctor waits for the ports of these nodes, which must not make the outage longer.
 sleep 45 &
 outage=$!
-advised 'warning automation .*have the same symptom' 'look for a shared cause, such as a switch or a file server'
+advised 'warning automation .*a shared fault is likely' 'look for a shared cause, such as a switch or a file server'
 expect_part "rule=early-loss decision=many-alike" "$(muster audit)"
 wait $outage
 for name in n{1..5}; do mend_network "$name"; done

@@ -21,5 +21,5 @@ for name in bare alive blocked; do expect "RUNNING None" "$(named $name)" "the j
 # Many commands that fall silent together point to their host or its network.
 # shellcheck disable=SC2016 # the parent of that shell is salloc
 for _ in 1 2 3 4; do salloc -J many --mem=10 sh -c 'sleep 6; kill -KILL $PPID' >/dev/null 2>&1 & done
-await 60 "*was not ended*same symptom*" muster automation status
+await 60 "*was not ended*jobs have a silent salloc or srun*" muster automation status
 expect 4 "$(named many | grep -c RUNNING)" "jobs that fell silent together"

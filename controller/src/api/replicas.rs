@@ -124,8 +124,13 @@ impl Call<'_> {
 
     fn removed_message(&self, name: &str, replace: bool) -> String {
         let voters = self.voters(Instant::now()).len();
-        let may_fail = (voters.max(1) - 1) / 2;
-        let mut text = format!("{name} is removed; {voters} vote, {may_fail} of them may fail");
+        let tolerance = match voters.saturating_sub(1) / 2 {
+            0 if voters == 1 => "The remaining controller tolerates no failure".to_owned(),
+            0 => format!("The {voters} remaining controllers tolerate no failure"),
+            1 => format!("The {voters} remaining controllers tolerate one failure"),
+            failures => format!("The {voters} remaining controllers tolerate {failures} failures"),
+        };
+        let mut text = format!("Removed {name}. {tolerance}.");
         if !replace && self.is_configured(name) {
             text.push_str(&format!(
                 "\n{name} is still named by a SlurmctldHost line: while it is, a controller of that name with an empty store is admitted"

@@ -101,7 +101,7 @@ async fn a_cluster_grows_from_one_to_three_to_five_and_back_while_jobs_are_submi
     for name in ["a", "d"] {
         let (so, message) = cluster.change(name, Change::Remove).await;
         // The second text answers a request that the client had to repeat.
-        let texts = [format!("{name} is removed"), format!("{name} has been removed already")];
+        let texts = [format!("Removed {name}. "), format!("{name} has been removed already")];
         assert!(so && texts.iter().any(|text| message.starts_with(text)), "{message}");
         let removed = &cluster.running.iter().find(|(known, _)| known == name).expect("it runs").1;
         let why = soon(removed.failed()).await;

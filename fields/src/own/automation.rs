@@ -163,11 +163,8 @@ pub fn why_held_back(decision: &Decision) -> Option<String> {
         }
         Restraint::Unclear => "one of its processes still writes somewhere".to_owned(),
         Restraint::ManyAlike => {
-            let subjects = if suspicion.node.is_empty() { "jobs" } else { "nodes" };
-            format!(
-                "{} {subjects} have the same symptom, and more than {bound} point to a fault of the site",
-                suspicion.alike
-            )
+            let symptom = shared_symptom(suspicion.rule());
+            format!("{} {symptom}. With more than {bound}, a shared fault is likely", suspicion.alike)
         }
         Restraint::FollowsJob => "the job's previous run had the same fault".to_owned(),
         Restraint::JobBound => format!("the job has drained {bound} nodes already"),
@@ -177,6 +174,21 @@ pub fn why_held_back(decision: &Decision) -> Option<String> {
             format!("its next run would wait with the reason {}", reason.text())
         }
     })
+}
+
+/// What the nodes or jobs that a rule has counted have in common. It follows their number.
+fn shared_symptom(rule: AutomaticRule) -> &'static str {
+    match rule {
+        AutomaticRule::EarlyLoss | AutomaticRule::TimeoutLoss => "nodes are silent",
+        AutomaticRule::Fence => "nodes are silent, lost or fenced",
+        AutomaticRule::SuspectNodes | AutomaticRule::PrologEpilog => "nodes fail their jobs",
+        AutomaticRule::Move => "nodes were recently set to FAIL",
+        AutomaticRule::Hang => "jobs make no progress",
+        AutomaticRule::IdleGpus => "jobs have idle GPUs",
+        AutomaticRule::Inactive => "jobs have a silent salloc or srun",
+        AutomaticRule::ClosedPort => "nodes have an unreachable port",
+        AutomaticRule::Unspecified => "nodes or jobs have the same symptom",
+    }
 }
 
 fn mode(row: &AutomationRow, rule: AutomaticRule) -> &'static str {

@@ -20,7 +20,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
         .about("", "list the automatic rules, and their latest actions with the evidence")
         .options(&[JSON]),
     Subcommand::new("automation pause", pause)
-        .about("", "end no job and take no node out on suspicion, for work on the network")
+        .about("", "pause automatic actions, for example during network maintenance")
         .details("Silent nodes are then not set DOWN, also not after SlurmdTimeout. The leases of nodes still run out.")
         .options(&[valued("why", "TEXT", "the reason, which muster status shows")]),
     Subcommand::new("automation resume", |_| change(Change::Resume(true), "automatic actions are resumed"))
