@@ -297,7 +297,7 @@ tests:
           - exp_labels: {cluster: main, severity: warning, controller: c1, peer: c2}
             exp_annotations:
               summary: >-
-                Controller c1 does not reach c2 at muster_replica_port. This alone stops no running job. To do: check the
+                Controller c1 does not reach c2 at muster_replica_port. Running jobs are not affected. To do: check the
                 routes and firewalls between these hosts. "muster status" says whether another leader would help.
   - interval: 1m
     input_series:
@@ -310,7 +310,7 @@ tests:
           - exp_labels: {cluster: main, severity: warning, instance: c1, relay: c2}
             exp_annotations:
               summary: >-
-                A host does not reach c1, and sends its commands through c2. This alone stops no running job. To do: check
+                A host does not reach c1, and sends its commands through c2. Running jobs are not affected. To do: check
                 the routes and firewalls between these hosts. "muster status" on a login host says whether it is that one.
   - interval: 1m
     input_series:
@@ -323,8 +323,8 @@ tests:
           - exp_labels: {cluster: main, severity: warning, controller: c1, peer: c2}
             exp_annotations:
               summary: >-
-                The leading controller c1 hears 6 of the nodes only through c2. This alone stops no running job. To do:
-                check the routes and firewalls between these hosts.
+                Traffic from 6 of the nodes reaches the leading controller c1 only through c2. Running jobs are not affected.
+                To do: check the routes and firewalls between these hosts.
   - interval: 1m
     input_series:
       - {series: 'muster_node_findings{cluster="main",kind="redirected",controller="c1",peer="c2"}', values: _x6 6x40}
@@ -377,7 +377,7 @@ tests:
           - exp_labels: {cluster: main, severity: warning, controller: c1}
             exp_annotations:
               summary: >-
-                The leading controller c1 cannot call SlurmdPort of 6 of the nodes. This alone stops no running job. To do:
+                The leading controller c1 cannot call SlurmdPort of 6 of the nodes. Running jobs are not affected. To do:
                 check the routes and firewalls between these hosts.
   - interval: 1m
     input_series:

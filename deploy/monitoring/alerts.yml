@@ -170,8 +170,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            Controller {{ $labels.controller }} does not reach {{ $labels.peer }} at muster_replica_port. This alone stops
-            no running job. To do: check the routes and firewalls between these hosts. "muster status" says whether another
+            Controller {{ $labels.controller }} does not reach {{ $labels.peer }} at muster_replica_port. Running jobs are
+            not affected. To do: check the routes and firewalls between these hosts. "muster status" says whether another
             leader would help.
       # A busy leader gets a few relayed requests too, so this waits for longer than its range.
       - alert: MusterCommandsAreRelayed
@@ -180,8 +180,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            A host does not reach {{ $labels.instance }}, and sends its commands through {{ $labels.relay }}. This alone
-            stops no running job. To do: check the routes and firewalls between these hosts. "muster status" on a login host
+            A host does not reach {{ $labels.instance }}, and sends its commands through {{ $labels.relay }}. Running jobs
+            are not affected. To do: check the routes and firewalls between these hosts. "muster status" on a login host
             says whether it is that one.
       - alert: MusterNodesAreRelayed
         expr: max by (cluster, controller, peer) (muster_node_findings{kind="relayed"})
@@ -189,8 +189,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            The leading controller {{ $labels.controller }} hears {{ $value }} of the nodes only through {{ $labels.peer }}.
-            This alone stops no running job. To do: check the routes and firewalls between these hosts.
+            Traffic from {{ $value }} of the nodes reaches the leading controller {{ $labels.controller }} only through
+            {{ $labels.peer }}. Running jobs are not affected. To do: check the routes and firewalls between these hosts.
       - alert: MusterNodesMissTheLeader
         expr: max by (cluster, controller, peer) (muster_node_findings{kind="redirected"})
         for: 1m
@@ -224,8 +224,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            The leading controller {{ $labels.controller }} cannot call SlurmdPort of {{ $value }} of the nodes. This alone
-            stops no running job. To do: check the routes and firewalls between these hosts.
+            The leading controller {{ $labels.controller }} cannot call SlurmdPort of {{ $value }} of the nodes. Running jobs
+            are not affected. To do: check the routes and firewalls between these hosts.
       - alert: MusterFenceLinkFails
         expr: max by (cluster, controller, peer) (muster_node_findings{kind="fence_failed"})
         labels: {severity: warning}

@@ -17,7 +17,7 @@ pub const ASK_AGAIN_PAUSE: Duration = Duration::from_millis(250);
 /// How often it asks again. Together the pauses cover two checks.
 pub const ASK_AGAIN_MAX: usize = 8;
 
-pub(super) const HARMLESS: &str = "This alone stops no running job.";
+pub(super) const HARMLESS: &str = "Running jobs are not affected.";
 
 /// A finding that `muster status`, the doctor, the page and an alert tell in the same words.
 pub(super) struct Fault {

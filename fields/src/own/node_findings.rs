@@ -47,7 +47,11 @@ pub(super) fn fault(leader: &str, finding: &NodeFinding) -> Option<Fault> {
     };
     let fault = match finding.kind() {
         Kind::Unknown => return None,
-        Kind::Relayed => link(Alert::NodesAreRelayed, format!("{who} hears {nodes} only through {peer}. {HARMLESS}")),
+        Kind::Relayed => {
+            let what =
+                format!("Traffic from {nodes} reaches the leading controller {leader} only through {peer}. {HARMLESS}");
+            link(Alert::NodesAreRelayed, what)
+        }
         Kind::Redirected => {
             let what = format!("{who} does not hear {nodes}, whose calls reach {peer}. {TIMEOUT_RUNS}");
             Fault { level: Level::Failed, ..link(Alert::NodesMissTheLeader, what) }
