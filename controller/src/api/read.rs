@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use muster_dialect::errno;
 use muster_proto::durable::Series;
-use muster_proto::wire::{Age, JobList, ListHistory, ListPartitions, NodeList, Reply, ShareList, reply, request};
+use muster_proto::wire::{
+    Age, JobList, ListHistory, ListJobs, ListPartitions, ListSteps, NodeList, Reply, ShareList, reply, request,
+};
 use prost::Message;
 use tokio::time::Instant;
 
@@ -48,10 +50,10 @@ impl Call<'_> {
             Some(subject) => {
                 let wants_partitions = matches!(&body, request::Body::ListNodes(it) if it.with_partitions);
                 let mut body = body;
-                if let request::Body::ListJobs(request) = &mut body
-                    && request.without_hidden
+                if let request::Body::ListJobs(ListJobs { without_hidden: true, of_other_groups, .. })
+                | request::Body::ListSteps(ListSteps { without_hidden: true, of_other_groups, .. }) = &mut body
                 {
-                    request.of_other_groups = views::of_other_groups(self.controller, self.member, self.caller).await;
+                    *of_other_groups = views::of_other_groups(self.controller, self.member, self.caller).await;
                 }
                 let mut listing = self.listing(subject, body, age).await?;
                 if wants_partitions {

@@ -1,6 +1,7 @@
 //! Jobs as `squeue` lists them.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use either::Either;
 use muster_dialect::jobid::print_ids;
@@ -35,12 +36,8 @@ pub(crate) async fn jobs<'a>(
         records.retain(|job| !job.state().is_finished() || job.flags() != JobFlags::NONE);
     }
     let context = DisplayContext::of(member);
-    let partitions = &context.inventory.partitions;
-    let hidden =
-        partitions.values().map(|it| &it.rules).filter(|it| it.hidden || request.of_other_groups.contains(&it.name));
-    let hidden: Vec<&str> = hidden.map(|rules| rules.name.as_str()).collect();
-    if request.without_hidden && !hidden.is_empty() {
-        records.retain(|job| !job.spec().policy.partitions.split(',').all(|name| hidden.contains(&name)));
+    if request.without_hidden {
+        remove_hidden(&mut records, &context, &request.of_other_groups);
     }
     let list = JobList { index, now_ms: context.now_ms, ..JobList::default() };
     let by_task = request.one_row_a_task;
@@ -61,6 +58,16 @@ pub(crate) async fn jobs<'a>(
         rows_of(row, tasks)
     });
     (rows.take(rows_max), list)
+}
+
+/// Removes the jobs whose partitions all have `Hidden=YES`, or are `of_other_groups`.
+pub(super) fn remove_hidden(records: &mut Vec<Arc<Job>>, context: &DisplayContext, of_other_groups: &[String]) {
+    let partitions = context.inventory.partitions.values().map(|it| &it.rules);
+    let hidden = partitions.filter(|rules| rules.hidden || of_other_groups.contains(&rules.name));
+    let hidden: Vec<&str> = hidden.map(|rules| rules.name.as_str()).collect();
+    if !hidden.is_empty() {
+        records.retain(|job| !job.spec().policy.partitions.split(',').all(|name| hidden.contains(&name)));
+    }
 }
 
 /// The waiting tasks of an array that the targets name; `None`: they mean the whole record.

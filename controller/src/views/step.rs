@@ -8,6 +8,7 @@ use muster_proto::wire::{ListSteps, StepInfo, StepList, StepPlace};
 
 use super::context::DisplayContext;
 use super::derived_fields::narrow;
+use super::job_list::remove_hidden;
 use super::withheld::step_record;
 use super::{allocation, run_values, walk};
 use crate::context::ReplicaContext;
@@ -19,8 +20,11 @@ pub(crate) async fn steps(
     visibility: &Visibility,
     request: &ListSteps,
 ) -> (impl Iterator<Item = StepInfo>, StepList) {
-    let records = walk::records(member, visibility, &request.targets, &request.users).await;
+    let mut records = walk::records(member, visibility, &request.targets, &request.users).await;
     let context = DisplayContext::of(member);
+    if request.without_hidden {
+        remove_hidden(&mut records, &context, &request.of_other_groups);
+    }
     let list = StepList { now_ms: context.now_ms, ..StepList::default() };
     let only = request.step_id;
     (records.into_iter().flat_map(move |job| of_job(&context, &job, only)), list)

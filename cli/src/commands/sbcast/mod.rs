@@ -161,7 +161,7 @@ async fn nodes_of(reach: &Reach, request: &BroadcastRequest) -> Result<NodeAddre
     let of_step = request.job.step.map(|step| step.0);
     if of_step.is_some() {
         // The cluster also knows the nodes of a step that has ended, but it lists only those that run.
-        let question = ListSteps { targets: vec![target(&request.job)], step_id: of_step, users: Vec::new() };
+        let question = ListSteps { targets: vec![target(&request.job)], step_id: of_step, ..ListSteps::default() };
         if reach.client.steps(question).await?.steps.is_empty() {
             return Err(Refusal::of_failure(errno::ESLURM_INVALID_JOB_ID.code, ""));
         }

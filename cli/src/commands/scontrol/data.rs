@@ -65,7 +65,9 @@ impl Query<'_> {
     async fn steps(&self) -> Result<u8, Refusal> {
         let id = self.job_id()?;
         let (targets, step_id) = (id.iter().map(target).collect(), id.and_then(|id| id.step).map(|step| step.0));
-        let list = self.reach.client.steps(ListSteps { targets, step_id, users: Vec::new() }).await?;
+        let without_hidden = self.id.is_none() && !self.shows_hidden;
+        let question = ListSteps { targets, step_id, without_hidden, ..ListSteps::default() };
+        let list = self.reach.client.steps(question).await?;
         let steps: Vec<Step> = list.steps.into_iter().map(|info| Step::new(info, &self.reach.cluster)).collect();
         Ok(self.print(|out| json::steps(out, &steps, list.now_ms)))
     }

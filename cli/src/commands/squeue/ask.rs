@@ -82,7 +82,8 @@ async fn steps(
     listing: &Listing<Step>,
 ) -> Result<u8, Refusal> {
     let targets = ids.iter().chain(&query.jobs).map(target).collect();
-    let question = ListSteps { targets, step_id: None, users: query.users.clone() };
+    let without_hidden = ids.is_empty() && query.without_hidden;
+    let question = ListSteps { targets, users: query.users.clone(), without_hidden, ..ListSteps::default() };
     let list = reach.client.steps(question).await?;
     let is_meant = |step: &Step| ids.iter().any(|id| id.step.is_none_or(|id| id.0 == step.spec.step_id));
     let mut steps: Vec<Step> = list.steps.into_iter().map(|info| Step::new(info, &reach.cluster)).collect();

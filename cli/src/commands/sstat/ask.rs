@@ -44,7 +44,7 @@ impl Survey {
     async fn steps(&self, job: &JobSpec) -> Result<Vec<StepInfo>, String> {
         let unknown = format!("couldn't get steps for JobId={}", job.job);
         let question =
-            ListSteps { targets: vec![target(job)], step_id: job.step.map(|step| step.0), users: Vec::new() };
+            ListSteps { targets: vec![target(job)], step_id: job.step.map(|step| step.0), ..ListSteps::default() };
         let mut steps = self.reach.client.steps(question).await.map_err(|it| format!("{unknown}: {}", it.text))?.steps;
         steps.sort_by_key(|step| (step.job_id, number(step).is_normal(), number(step) != StepId::EXTERN, number(step)));
         if job.step.is_none() && !self.all_steps {

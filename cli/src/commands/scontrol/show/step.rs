@@ -19,7 +19,8 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         Ok(reach) => reach,
         Err(code) => return code,
     };
-    let question = ListSteps { targets, step_id, users: Vec::new() };
+    let without_hidden = id.is_none() && !control.shows_hidden();
+    let question = ListSteps { targets, step_id, without_hidden, ..ListSteps::default() };
     match (block_on(reach.client.steps(question)), id) {
         (Ok(list), Some(id)) if list.steps.is_empty() => {
             if block_on(is_known(&reach, id)) {
