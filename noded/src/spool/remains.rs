@@ -15,7 +15,8 @@ use crate::journal::FileJournal;
 /// See the module.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Remains {
-    /// The ids of the jobs that have a step here, or that the node has not released. A step that names no job has the id 0.
+    /// The ids of the jobs that have a step here, or that the node has not released.
+    /// A step that names no job has the id 0.
     pub open: BTreeSet<u32>,
     /// The ids of the jobs that have ended here. The node has not heard yet that the cluster knows it.
     pub ended: BTreeSet<u32>,

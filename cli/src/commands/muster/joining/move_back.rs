@@ -162,6 +162,7 @@ fn warn_of_controllers(node: &str, why: &CommandError) {
         "{why}\nMuster's controllers do not know that {node} returns to Slurm, and may fence it under Slurm's jobs. \
          As soon as they answer, run this on one of them:\n  \
          scontrol update NodeName={node} State=DRAIN Reason={LEFT_TO_SLURM}\n\
-         If Muster's \"squeue -w {node}\" then lists a job, also remove {node} from fence.conf with \"muster config edit\"."
+         If Muster's \"squeue -w {node}\" then lists a job, also remove {node} from fence.conf: \
+         muster config edit fence.conf"
     ));
 }
