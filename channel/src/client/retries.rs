@@ -249,7 +249,8 @@ impl Client {
                 Outcome::Busy(_) => 1,
                 _ => u32::from(has_moved),
             };
-            if has_moved {
+            // The way to another leader is no change of the route. It may lack large packets too, and must be left as soon.
+            if has_moved && next.as_ref() == Some(&address) {
                 question.patience = question.patience.saturating_mul(PATIENCE_FACTOR);
             }
             match outcome.or_redirect(|| !question.may_be_done() && self.is_hopeless(started))? {

@@ -62,6 +62,11 @@ fn controllers_may_return_at_the_very_end_of_a_lease() {
     check("--leases 526380231", "a node left its new session before the first renewal");
 }
 
+#[test]
+fn a_submit_finds_a_relay_after_two_links_that_lose_large_packets() {
+    check("--story only-one-follower-gets-large-packets 102", "it waited four times as long at the second link");
+}
+
 /// `words`: the arguments of `sim` for this run.
 fn check(words: &str, what: &str) {
     println!("{words}: {what}");
