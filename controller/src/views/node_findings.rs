@@ -152,7 +152,6 @@ fn finding(kind: Kind, names: &[&str], peer: &str) -> NodeFinding {
         nodes: hostlist::fold_sorted(names),
         count: u32::try_from(names.len()).unwrap_or(u32::MAX),
         peer: peer.to_owned(),
-        ..NodeFinding::default()
     }
 }
 
