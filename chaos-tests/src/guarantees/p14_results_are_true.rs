@@ -75,6 +75,8 @@ fn false_end(seen: &Seen, run: &RecordedRun, script: Option<&Run>) -> Option<Str
             let fault_ms = *nodes.iter().filter_map(|node| seen.node_faults.get(node)).min()?;
             (fault_ms, fault_ms + seen.results.timeout_ms)
         }
+        // A node waits some seconds for the leader before it enforces the limit.
+        (EndCause::Timeout, Some(over_ms)) => (seen.limits.get(&run.id)?.passes_ms.min(over_ms), over_ms),
         (_, Some(over_ms)) => (over_ms, over_ms),
         (_, None) => {
             let limit_ms = seen.limits.get(&run.id)?.passes_ms;

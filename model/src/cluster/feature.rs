@@ -210,6 +210,7 @@ features! {
     StoredRunValues = 14, "A run stores what its listings take from the configuration and the accounts, so later changes do not alter it.";
     CompressedSnapshots = 14, "Snapshots, and the copies of the state that controllers send to each other, are compressed.";
     SilentRuns = 14, "A run ends at most `SlurmdTimeout` after the last heartbeat of its silent node, and no budget ends it meanwhile.";
+    EndsAtLimit = 14, "A run that its time limit ends is TIMEOUT and ends at that limit, whoever notices it first.";
     UnconfirmedRuns = 14, "After a restore, a run has a lost result if it fails with a node before all its nodes have reported.";
 }
 

@@ -6,6 +6,7 @@ use muster_proto::durable::{Answer, EndCause};
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, done};
 use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::lifecycle::hold::has_lost_result;
 use crate::cluster::lifecycle::silent_runs::nodes_of;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -30,6 +31,8 @@ impl Cluster {
         struck
             .filter(|sluid| {
                 self.jobs.get(*sluid).is_some_and(|job| match self.expiry(job, now_ms) {
+                    // It may have met its deadline. Its successors wait until a person has decided.
+                    Some((EndCause::Deadline, _)) if has_lost_result(&job.row) => false,
                     Some((EndCause::Timeout | EndCause::Deadline, due_ms)) => {
                         !self.has_silent_node(job, |node| is_silent(node, due_ms))
                     }

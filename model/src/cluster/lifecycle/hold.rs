@@ -8,6 +8,8 @@ use super::ending::{clear_plan, held_reason};
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
+const RAN_BEFORE: &str = "ran after the snapshot, held";
+
 impl Cluster {
     /// An attempt is over, and its job waits again. If a node has told of a later run since a restore, the job is held.
     /// A crontab entry waits for its next time.
@@ -50,9 +52,14 @@ impl Cluster {
         self.edit_job(sluid, |row| {
             hold_as(row, HoldKind::Admin);
             row.reason = u32::from(Reason::JobHeldAdmin.code());
-            "ran after the snapshot, held".clone_into(&mut row.reason_detail);
+            RAN_BEFORE.clone_into(&mut row.reason_detail);
         });
     }
+}
+
+/// Whether the job is held because a restore has lost the result of its run.
+pub(crate) fn has_lost_result(row: &JobRow) -> bool {
+    row.hold() == HoldKind::Admin && row.reason_detail == RAN_BEFORE
 }
 
 /// The next attempt of a waiting job follows this one.

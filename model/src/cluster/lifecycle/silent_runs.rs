@@ -47,8 +47,23 @@ impl Cluster {
 
     /// The end of a run whose limit or deadline has passed at `due_ms`, if the leader has waited for a node since. `None`: now.
     pub(crate) fn overdue_end_ms(&self, job: &Job, due_ms: u64) -> Option<u64> {
-        let since_ms = nodes_of(job).filter_map(|index| self.silent_since_ms(index, RETURN_MS)).min()?;
-        self.late_end(job.live_attempt()?, due_ms.max(since_ms))
+        let has_waited = nodes_of(job).any(|index| self.silent_since_ms(index, RETURN_MS).is_some());
+        if has_waited && self.slurmd_timeout_ms().is_some() { self.late_end(job.live_attempt()?, due_ms) } else { None }
+    }
+
+    /// Charges a job for `AdvanceUsage`. One that waits for a silent node is charged until its time limit at most.
+    pub(crate) fn charge_running(&mut self, sluid: u64) {
+        let Some((job, attempt)) = self.placed(sluid) else { return };
+        let passed_limit_ms = self.ends_by_ms(job).filter(|limit_ms| *limit_ms < self.now_ms());
+        let stop_ms = match passed_limit_ms {
+            Some(limit_ms) if self.awaits_silent_node(job) => limit_ms.max(self.charged_until_ms(attempt)),
+            Some(_) | None => 0,
+        };
+        let has_changed = stop_ms != attempt.charged_until_ms;
+        self.charge_until(sluid, if stop_ms == 0 { self.now_ms() } else { stop_ms });
+        if has_changed {
+            self.edit_attempt(sluid, |attempt| attempt.charged_until_ms = stop_ms);
+        }
     }
 
     /// Whether a node of the job is marked as not responding, and will be lost unless it returns.
@@ -66,14 +81,12 @@ impl Cluster {
     fn unseen_end_ms(&self, job: &Job, since_ms: Option<u64>) -> Option<u64> {
         let timeout_ms = self.slurmd_timeout_ms()?;
         let lost_ms = since_ms.map(|since_ms| since_ms.saturating_add(timeout_ms));
-        // The node may not know of a limit that was lowered.
-        let limit_ms = self.ends_by_ms(job).map(|limit_ms| limit_ms.max(since_ms.unwrap_or(0)));
-        self.late_end(job.live_attempt()?, lost_ms.into_iter().chain(limit_ms).min()?)
+        self.late_end(job.live_attempt()?, lost_ms.into_iter().chain(self.ends_by_ms(job)).min()?)
     }
 
     /// The earliest time from `end_ms` on at which the attempt can have ended. `None`: now.
-    fn late_end(&self, attempt: &Attempt, end_ms: u64) -> Option<u64> {
-        if !self.has(Feature::SilentRuns) || self.slurmd_timeout_ms().is_none() || attempt.start_ms == 0 {
+    pub(super) fn late_end(&self, attempt: &Attempt, end_ms: u64) -> Option<u64> {
+        if !self.has(Feature::SilentRuns) || attempt.start_ms == 0 {
             return None;
         }
         let end_ms = end_ms.max(attempt.start_ms).max(attempt.resumed_ms).max(self.charged_until_ms(attempt));

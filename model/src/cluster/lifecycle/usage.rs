@@ -46,7 +46,8 @@ impl Cluster {
 
     /// Usage that was charged is not taken back, so the attempt cannot have ended before this time.
     pub(crate) fn charged_until_ms(&self, attempt: &Attempt) -> u64 {
-        self.meta.usage_ms.max(attempt.resized_ms).max(attempt.suspended_since_ms)
+        let advanced_ms = if attempt.charged_until_ms == 0 { self.meta.usage_ms } else { attempt.charged_until_ms };
+        advanced_ms.max(attempt.resized_ms).max(attempt.suspended_since_ms)
     }
 
     /// What the job's groups will have used if its work ends at `end_ms`. Other groups are left out.

@@ -171,6 +171,18 @@ fn a_run_that_fails_with_a_node_has_a_lost_result_if_one_of_its_nodes_has_not_re
 }
 
 #[test]
+fn a_deadline_does_not_end_a_job_whose_result_is_lost_until_it_is_released() {
+    let mut scene = newest_scene();
+    let deadline_ms = scene.now_ms + 7_200_000;
+    let sluid = scene.run(changed(batch(), |it| it.timing.deadline_ms = deadline_ms), &[(0, 1)]);
+    begin_generation(&mut scene, true);
+    scene.register(0, "boot-2", 1);
+    assert_eq!(scene.cluster.due(deadline_ms, 9), []);
+    set_hold(&mut scene, 0, sluid, false);
+    assert_eq!(scene.cluster.due(deadline_ms, 9), [sluid]);
+}
+
+#[test]
 fn at_level_13_such_a_run_gets_the_ordinary_hold() {
     let mut scene = Scene::up();
     scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: 13 }));

@@ -1,8 +1,8 @@
 //! The result and the charge of a run whose nodes were silent. `SlurmdTimeout` is 300 s.
 
 use muster_proto::durable::{
-    ExpireJobs, JobSpec, LimitKind, NameListChange, PutReservation, RaiseFeatureLevel, SuspectNode, UpdateNode,
-    command::Body,
+    EndAllocation, ExpireJobs, JobKind, JobSpec, LimitKind, NameListChange, PutReservation, RaiseFeatureLevel,
+    SuspectNode, UpdateNode, command::Body,
 };
 
 use super::accounting::{account, change, users};
@@ -86,12 +86,16 @@ fn a_step_that_has_died_with_its_node_ends_with_its_run() {
 }
 
 #[test]
-fn no_run_ends_before_its_last_charge() {
-    let (mut scene, sluid) = after_outage(86_400);
-    tick(&mut scene);
-    scene.later(HOUR_MS);
-    scene.lose(0);
-    assert_eq!([elapsed_s(&scene, sluid), used(&scene, "physics", "alice")], [5 * 3_600 + 110; 2]);
+fn no_run_ends_before_its_last_charge_and_no_silent_one_is_charged_beyond_its_limit() {
+    for (limit_s, expected_s) in [(86_400, 5 * 3_600 + 111), (600, 600)] {
+        let (mut scene, sluid) = after_outage(limit_s);
+        tick(&mut scene);
+        scene.later(1_000);
+        tick(&mut scene);
+        scene.later(HOUR_MS);
+        scene.lose(0);
+        assert_eq!([elapsed_s(&scene, sluid), used(&scene, "physics", "alice")], [expected_s; 2]);
+    }
 }
 
 #[test]
@@ -124,6 +128,40 @@ fn after_an_outage_of_the_controllers_too_a_reboot_ends_a_run_at_its_limit_at_th
         scene.later(HOUR_MS);
         scene.register(0, "boot-2", 1);
         assert_eq!(elapsed_s(&scene, sluid), expected_s, "level {level} {more}");
+    }
+}
+
+#[test]
+fn a_new_leader_that_marks_a_node_does_not_move_the_end_beyond_the_limit() {
+    let mut scene = site(FEATURE_LEVEL_MAX, "");
+    let sluid = scene.run(with_limit(batch(), 60), &[(0, 1)]);
+    scene.later(HOUR_MS);
+    fall_silent(&mut scene, &[0]);
+    scene.register(0, "boot-2", 1);
+    assert_eq!(elapsed_s(&scene, sluid), 60);
+}
+
+#[test]
+fn nodes_leave_a_limit_to_the_leader_first_and_that_time_is_not_charged() {
+    let mut scene = site(FEATURE_LEVEL_MAX, "");
+    let sluid = scene.run(with_limit(batch(), 60), &[(0, 1)]);
+    assert_eq!(scene.cluster.grace_s(scene.job(sluid)), 8);
+    scene.later(66_000);
+    scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid] }));
+    assert_eq!([elapsed_s(&scene, sluid), used(&scene, "physics", "alice")], [60; 2]);
+}
+
+#[test]
+fn an_allocation_whose_command_was_terminated_at_the_limit_has_timed_out() {
+    let exit_143 = 143 << 8;
+    for (after_s, wait_status, state) in [(68, exit_143, "TIMEOUT"), (30, exit_143, "FAILED"), (68, 0, "COMPLETED")] {
+        let mut scene = site(FEATURE_LEVEL_MAX, "");
+        let spec = changed(with_limit(batch(), 60), |spec| spec.set_kind(JobKind::Alloc));
+        let sluid = scene.run(spec, &[(0, 1)]);
+        scene.later(after_s * 1_000);
+        scene.client(ALICE, Body::EndAllocation(EndAllocation { sluid, wait_status }));
+        scene.released(sluid, 0);
+        assert_eq!(scene.long_state(sluid), state);
     }
 }
 

@@ -30,7 +30,7 @@ impl Cluster {
         self.decay_usage(self.part_left());
         self.count_site();
         let running: Vec<u64> = self.jobs.active().map(|job| job.sluid()).collect();
-        running.into_iter().for_each(|sluid| self.charge(sluid));
+        running.into_iter().for_each(|sluid| self.charge_running(sluid));
         self.close_periods(command.utc_offset_s);
         let reset = self.priority_rules().map(|rules| rules.usage_reset).unwrap_or_default();
         if reset.period_of(day_before) != reset.period_of(self.meta.report_day) {

@@ -236,6 +236,8 @@ impl Cluster {
         }
         if job.state() == JobState::Pending {
             self.cancel_pending(job.sluid(), Some(origin.uid), Reason::None);
+        } else if was_terminated(command.wait_status) && self.was_at_limit(&job, self.now_ms()) {
+            self.end_work(job.sluid(), Ending::of(EndCause::Timeout));
         } else {
             let ending = Ending { wait_status: command.wait_status, ..Ending::of(EndCause::Exited) };
             self.end_work(job.sluid(), Ending { by_uid: Some(origin.uid), ..ending });
@@ -251,6 +253,11 @@ impl Cluster {
 const SIGTERM: u32 = 15;
 /// Ends the step, as a cancel does.
 const SIGKILL: u32 = 9;
+
+/// Whether SIGTERM or SIGKILL has ended the command or its tasks. A shell or `srun` then exits with 128 and the signal.
+fn was_terminated(wait_status: u32) -> bool {
+    [SIGTERM, SIGKILL].into_iter().any(|signal| wait_status == signal || wait_status == (128 + signal) << 8)
+}
 
 fn sent_by(origin: &Origin, signal: u32) -> PendingSignal {
     PendingSignal { signal, by_uid: origin.uid, ..PendingSignal::default() }

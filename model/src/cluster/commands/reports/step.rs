@@ -3,7 +3,7 @@
 use muster_dialect::exit_code::OUT_OF_MEMORY;
 use muster_dialect::step::StepId;
 use muster_proto::durable::{
-    EndCause, FaultKind, RecordSignalled, RecordStepExit, RecordStepStarted, StepProgress, StepState,
+    EndCause, FaultKind, JobKind, RecordSignalled, RecordStepExit, RecordStepStarted, StepProgress, StepState,
 };
 use muster_proto::measures::add_usage;
 
@@ -113,6 +113,12 @@ impl Cluster {
             self.edit_job(report.sluid, |row| row.exit_status = status);
         }
         self.events.push(Event::ScheduleAgain);
+        let is_at_limit = report.exit.timed_out && self.was_at_limit(&job, step.progress.end_ms);
+        if is_at_limit && job.kind() == JobKind::Alloc {
+            // An allocation has no main step, whose end would show that its node has enforced the limit.
+            let at_ms = self.late_end_ms(&job, report);
+            return self.end_work(report.sluid, Ending { at_ms, ..Ending::of(EndCause::Timeout) });
+        }
         if !main || ending {
             return;
         }
