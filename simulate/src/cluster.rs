@@ -156,7 +156,7 @@ impl VirtualCluster {
         }
         let sluids = self.state.due(self.now_ms, DUE_MAX);
         if !sluids.is_empty() {
-            due.push(Body::ExpireJobs(ExpireJobs { sluids }));
+            due.push(Body::ExpireJobs(ExpireJobs { sluids, follows_election: false }));
         }
         let has_effect = !due.is_empty();
         let turns = self.state.turns_due(self.now_ms);

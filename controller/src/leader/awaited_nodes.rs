@@ -25,12 +25,23 @@ pub(super) struct AwaitedNodes {
     recently_silent: RecentlySilent,
     /// A job at its limit has waited for a node since the last call of `may_charge`.
     is_job_waiting: bool,
+    has_charged: bool,
 }
 
 impl AwaitedNodes {
     pub(super) fn at_start(term: &Term) -> Self {
         let missing = term.member.local.read(nodes_with_jobs);
-        Self { missing, since: Instant::now(), recently_silent: RecentlySilent::default(), is_job_waiting: false }
+        let recently_silent = RecentlySilent::default();
+        Self { missing, since: Instant::now(), recently_silent, is_job_waiting: false, has_charged: false }
+    }
+
+    /// Whether this leader still catches up with the time before its election.
+    pub(super) fn follows_election(&self) -> bool {
+        !self.has_charged
+    }
+
+    pub(super) fn note_charge(&mut self) {
+        self.has_charged = true;
     }
 
     /// Whether a job that was due at `due_ms` has to wait for this node.

@@ -1,7 +1,7 @@
 //! Time: ends jobs whose limits or deadlines have passed, charges running jobs, brings reservations forward, and
 //! begins time slices. Apply checks each against cluster time.
 
-use muster_model::cluster::TURNS_MAX;
+use muster_model::cluster::{Feature, TURNS_MAX};
 use muster_proto::durable::{
     AdvanceReservations, AdvanceUsage, ExpireJobs, GiveTurns, NextOccurrence, PurgeRequests, command,
 };
@@ -32,6 +32,7 @@ pub(super) async fn run(term: Term) {
         advance_reservations(&term, &mut awaited, now_ms).await;
         // After the ends, which may be dated back as far as the last charge.
         if !more && awaited.may_charge(&term) {
+            awaited.note_charge();
             advance_usage(&term, now_ms).await;
         }
         give_turns(&term, now_ms, &mut slice_ms).await;
@@ -43,13 +44,14 @@ pub(super) async fn run(term: Term) {
 
 /// Returns whether further jobs are due.
 async fn expire_jobs(term: &Term, awaited: &mut AwaitedNodes, now_ms: u64) -> bool {
-    let sluids = term.member.local.read(|cluster| {
+    let expire = term.member.local.read(|cluster| {
+        let follows_election = awaited.follows_election() && cluster.has(Feature::EndsAtLimit);
         let is_silent = |node, due_ms| awaited.is_silent(term, cluster, node, due_ms, now_ms);
-        cluster.due_unless_silent(now_ms, TOGETHER_MAX, is_silent)
+        ExpireJobs { sluids: cluster.due_unless_silent(now_ms, TOGETHER_MAX, is_silent), follows_election }
     });
-    let more = sluids.len() >= TOGETHER_MAX;
-    if !sluids.is_empty() {
-        let _ = term.member.proposer.propose_as_leader(command::Body::ExpireJobs(ExpireJobs { sluids })).await;
+    let more = expire.sluids.len() >= TOGETHER_MAX;
+    if !expire.sluids.is_empty() {
+        let _ = term.member.proposer.propose_as_leader(command::Body::ExpireJobs(expire)).await;
     }
     more
 }

@@ -169,7 +169,7 @@ impl Cluster {
             Body::RequeueJob(command) => outcome_of(self.requeue_job(origin, command)),
             Body::EndAllocation(command) => outcome_of(self.end_allocation(origin, command)),
             Body::CommitPlan(command) => self.commit_plan(command),
-            Body::ExpireJobs(command) => outcome_of(self.expire_jobs(&command.sluids)),
+            Body::ExpireJobs(command) => outcome_of(self.expire_jobs(command)),
             Body::PurgeJobs(command) => outcome_of(self.purge_jobs(&command.sluids)),
             Body::PurgeRequests(command) => {
                 let count = self.purge_requests(command.max_rows);

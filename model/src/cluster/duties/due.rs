@@ -1,7 +1,7 @@
 //! What is due because time has passed: expired jobs, and finished ones to purge.
 
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{Answer, EndCause};
+use muster_proto::durable::{Answer, EndCause, ExpireJobs};
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, done};
@@ -68,9 +68,9 @@ impl Cluster {
         ends.into_iter().filter_map(|(cause, at_ms)| Some((cause, at_ms?))).find(|(_, at_ms)| *at_ms <= now_ms)
     }
 
-    pub(crate) fn expire_jobs(&mut self, sluids: &[u64]) -> CommandResult {
+    pub(crate) fn expire_jobs(&mut self, command: &ExpireJobs) -> CommandResult {
         let (mut count, mut budget) = (0, Budget::default());
-        for sluid in sluids.iter().take(DUE_MAX) {
+        for sluid in command.sluids.iter().take(DUE_MAX) {
             self.send_limit_mails(*sluid);
             let Some(job) = self.jobs.get(*sluid).cloned() else { continue };
             if gives_up_switches(&job, self.now_ms()) && budget.take(&job) {
@@ -95,8 +95,13 @@ impl Cluster {
                 let is_put_back =
                     cause == EndCause::Preempted && job.newest_attempt().is_some_and(|it| it.preempt_requeues);
                 let requeue = is_put_back || (cause == EndCause::NodeFail && job.may_requeue());
-                let is_overdue = matches!(cause, EndCause::Timeout | EndCause::Deadline);
-                let at_ms = if is_overdue { self.overdue_end_ms(&job, due_ms) } else { None };
+                let at_ms = if cause == EndCause::Timeout && command.follows_election {
+                    job.live_attempt().and_then(|attempt| self.late_end(attempt, due_ms))
+                } else if matches!(cause, EndCause::Timeout | EndCause::Deadline) {
+                    self.overdue_end_ms(&job, due_ms)
+                } else {
+                    None
+                };
                 self.end_work(*sluid, Ending { requeue, at_ms, ..Ending::of(cause) });
                 if gone {
                     self.edit_job(*sluid, |row| row.reason = u32::from(Reason::InactiveLimit.code()));

@@ -85,7 +85,7 @@ impl Cluster {
     }
 
     /// The earliest time from `end_ms` on at which the attempt can have ended. `None`: now.
-    pub(super) fn late_end(&self, attempt: &Attempt, end_ms: u64) -> Option<u64> {
+    pub(crate) fn late_end(&self, attempt: &Attempt, end_ms: u64) -> Option<u64> {
         if !self.has(Feature::SilentRuns) || attempt.start_ms == 0 {
             return None;
         }

@@ -95,7 +95,7 @@ fn an_srun_that_died_before_it_made_a_step_gives_its_nodes_back() {
     assert_eq!(scene.cluster.due(scene.now_ms, 9), []);
     scene.later(1);
     assert_eq!(scene.cluster.due(scene.now_ms, 9), [sluid]);
-    scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid] }));
+    scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid], ..Default::default() }));
     scene.released(sluid, 0);
     assert_eq!((scene.long_state(sluid), scene.job(sluid).reason()), ("TIMEOUT", Reason::InactiveLimit));
 }
@@ -245,7 +245,7 @@ fn a_time_limit_ends_a_job_when_the_stamp_says_so_and_not_before() {
     let sluid = scene.run(spec, &[(0, 1)]);
     scene.later(59_999);
     assert!(scene.cluster.due(scene.now_ms, 10).is_empty());
-    let expire = Body::ExpireJobs(muster_proto::durable::ExpireJobs { sluids: vec![sluid] });
+    let expire = Body::ExpireJobs(muster_proto::durable::ExpireJobs { sluids: vec![sluid], ..Default::default() });
     scene.lead(expire.clone());
     assert_eq!(scene.long_state(sluid), "RUNNING");
     scene.later(1);
@@ -282,7 +282,7 @@ fn a_job_that_still_waits_at_its_deadline_ends_with_it() {
     let sluid = scene.submit(spec);
     scene.later(1_000);
     let sluids = scene.cluster.due(scene.now_ms, 10);
-    scene.lead(Body::ExpireJobs(muster_proto::durable::ExpireJobs { sluids }));
+    scene.lead(Body::ExpireJobs(muster_proto::durable::ExpireJobs { sluids, ..Default::default() }));
     assert_eq!((scene.long_state(sluid), scene.job(sluid).reason()), ("DEADLINE", Reason::Deadline));
 }
 

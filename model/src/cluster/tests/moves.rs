@@ -324,7 +324,7 @@ fn end_fence(scene: &mut Scene, which: u8, off: bool) {
 
 fn expire(scene: &mut Scene) {
     let sluids = scene.cluster.due(scene.now_ms, 100);
-    scene.lead(Body::ExpireJobs(ExpireJobs { sluids }));
+    scene.lead(Body::ExpireJobs(ExpireJobs { sluids, ..Default::default() }));
     scene.client(0, Body::NotifyJob(NotifyJob::default()));
 }
 

@@ -116,7 +116,7 @@ fn a_job_with_grace_time_ends_later() {
     let due = |scene: &Scene, later_ms| scene.cluster.due(scene.now_ms + later_ms, 9);
     assert_eq!((due(&scene, 20_000), due(&scene, 30_000)), (vec![], vec![victim]));
     scene.later(30_000);
-    scene.lead(Body::ExpireJobs(muster_proto::durable::ExpireJobs { sluids: vec![victim] }));
+    scene.lead(Body::ExpireJobs(muster_proto::durable::ExpireJobs { sluids: vec![victim], ..Default::default() }));
     assert_eq!(scene.job(victim).state(), muster_dialect::state::JobState::Pending);
 }
 

@@ -37,7 +37,10 @@ fn each_requested_mark_of_the_time_limit_is_mailed_once() {
     for _ in 0..11 {
         scene.later(60_000);
         scene.lead(Body::ExpireJobs(ExpireJobs::default()));
-        scene.lead(Body::ExpireJobs(ExpireJobs { sluids: scene.cluster.due(scene.cluster.now_ms(), 9) }));
+        scene.lead(Body::ExpireJobs(ExpireJobs {
+            sluids: scene.cluster.due(scene.cluster.now_ms(), 9),
+            ..Default::default()
+        }));
     }
     let mails = scene.cluster.outbox.in_turn(9).into_iter().filter_map(|row| row.facts);
     let minutes: Vec<_> = mails.map(|facts| (facts.event, facts.seconds / 60)).collect();
@@ -85,7 +88,10 @@ fn a_job_and_its_dependents_wait_for_the_controllers_epilog_but_not_for_ever() {
         assert_eq!((scene.long_state(sluid), scene.started_by_cycle()), ("COMPLETING", vec![]));
         if hangs {
             scene.later(600_000);
-            scene.lead(Body::ExpireJobs(ExpireJobs { sluids: scene.cluster.due(scene.now_ms, 9) }));
+            scene.lead(Body::ExpireJobs(ExpireJobs {
+                sluids: scene.cluster.due(scene.now_ms, 9),
+                ..Default::default()
+            }));
         } else {
             scene.lead(Body::FinishCall(FinishCall { id: calls(&scene)[0].id, failed: true }));
         }

@@ -147,8 +147,20 @@ fn nodes_leave_a_limit_to_the_leader_first_and_that_time_is_not_charged() {
     let sluid = scene.run(with_limit(batch(), 60), &[(0, 1)]);
     assert_eq!(scene.cluster.grace_s(scene.job(sluid)), 8);
     scene.later(66_000);
-    scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid] }));
+    scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid], ..Default::default() }));
     assert_eq!([elapsed_s(&scene, sluid), used(&scene, "physics", "alice")], [60; 2]);
+}
+
+#[test]
+fn an_allocation_whose_limit_has_passed_without_a_leader_ends_at_that_limit() {
+    for (follows_election, expected_s) in [(true, 60), (false, 3_600)] {
+        let mut scene = site(FEATURE_LEVEL_MAX, "");
+        let spec = changed(with_limit(batch(), 60), |spec| spec.set_kind(JobKind::Alloc));
+        let sluid = scene.run(spec, &[(0, 1)]);
+        scene.later(HOUR_MS);
+        scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid], follows_election }));
+        assert_eq!([elapsed_s(&scene, sluid), used(&scene, "physics", "alice")], [expected_s; 2]);
+    }
 }
 
 #[test]
@@ -172,7 +184,7 @@ fn a_limit_waits_for_a_silent_node_and_then_ends_the_job_at_its_own_time() {
     scene.register(0, "boot-1", 1);
     scene.later(10_000);
     let sluids = scene.cluster.due_unless_silent(scene.now_ms, 9, |node, _| node != 0);
-    scene.lead(Body::ExpireJobs(ExpireJobs { sluids }));
+    scene.lead(Body::ExpireJobs(ExpireJobs { sluids, ..Default::default() }));
     scene.released(sluid, 0);
     assert_eq!((scene.long_state(sluid), elapsed_s(&scene, sluid)), ("TIMEOUT", 600));
 }

@@ -222,7 +222,7 @@ fn a_job_that_is_requeued_after_a_cancel_runs_with_the_number_of_its_run() {
     let sluid = cancelled(&mut scene, small(|_| ()));
     assert!(is_requeued(&mut scene, sluid));
     scene.later(200_000);
-    scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid] }));
+    scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid], ..Default::default() }));
     schedule(&mut scene);
     let job = scene.job(sluid);
     assert_eq!((job.shown_attempt().map(|attempt| attempt.number), job.run()), (Some(2), 2));

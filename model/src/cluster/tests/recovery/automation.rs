@@ -182,7 +182,7 @@ fn a_move_is_called_off_after_its_signal_if_the_node_is_resumed_or_the_rules_are
         }
         site.scene.later(30_000);
         assert_eq!(site.scene.cluster.due(site.scene.now_ms, 9), [sluid]);
-        site.scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid] }));
+        site.scene.lead(Body::ExpireJobs(ExpireJobs { sluids: vec![sluid], ..Default::default() }));
         assert_eq!(site.scene.long_state(sluid), "RUNNING");
         assert!(site.scene.cluster.due(site.scene.now_ms, 9).is_empty());
     }

@@ -128,7 +128,10 @@ fn a_job_leaves_a_failing_node_only_when_a_replacement_is_free_and_gets_its_sign
     assert!(is_signalled(&site));
     assert_eq!((site.nodes_of(sluid), running(&site, &others)), (vec![0, 1, 2, 3], 1));
     site.scene.later(30_000);
-    site.scene.lead(Body::ExpireJobs(ExpireJobs { sluids: site.scene.cluster.due(site.scene.now_ms, 9) }));
+    site.scene.lead(Body::ExpireJobs(ExpireJobs {
+        sluids: site.scene.cluster.due(site.scene.now_ms, 9),
+        ..Default::default()
+    }));
     site.release(sluid, &[0, 1, 2, 3]);
     assert_eq!(site.nodes_of(sluid), [0, 1, 3, 5]);
 }
