@@ -94,6 +94,12 @@ fn the_last_jobs_outlast_a_service_that_returns_just_before_their_timeout() {
     once(1_436_199_339, &["--outages"]);
 }
 
+/// With this seed, the rack begins to return while other nodes try the host of its first silent node.
+#[test]
+fn a_node_is_not_lost_early_at_the_end_of_a_shared_outage() {
+    once(4_056_652_773, &["--outages"]);
+}
+
 #[test]
 fn a_thousand_nodes_return_without_log_entries_and_none_is_lost_in_a_storm() {
     let said = once(first_seed(), &["--crowd", "--nodes", "1000"]);

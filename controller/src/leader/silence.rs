@@ -4,7 +4,9 @@
 //! try to connect to the node first. If its host accepts or refuses a connection, it lives, and `SlurmdTimeout` applies.
 //! A lost node's jobs still run again only after proof.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -56,6 +58,7 @@ pub(super) async fn run(term: Term) {
     let mut examinations = FuturesUnordered::new();
     let mut examined = BTreeSet::new();
     let mut spared = BTreeSet::new();
+    let mut most_late: BTreeMap<u32, Arc<AtomicUsize>> = BTreeMap::new();
     loop {
         tokio::select! {
             biased;
@@ -68,11 +71,17 @@ pub(super) async fn run(term: Term) {
             () = sleep(term.controller.settings.timers.look_again / LOOKS_AS_OFTEN) => {
                 let Some(limits) = limits(&term) else { continue };
                 spared.retain(|node| silence_of(&term, *node) >= limits.beat);
+                most_late.retain(|node, _| silence_of(&term, *node) >= limits.beat);
                 let mut suspects = term.member.local.read(|cluster| suspects(&term, cluster, limits));
-                suspects.retain(|suspect| !examined.contains(&suspect.index) && !spared.contains(&suspect.index));
-                let alike = if suspects.is_empty() { 0 } else { count_late(&term) };
+                suspects.retain(|suspect| !spared.contains(&suspect.index));
+                let late = if suspects.is_empty() { 0 } else { count_late(&term) };
                 for suspect in suspects {
                     let index = suspect.index;
+                    let alike = Arc::clone(most_late.entry(index).or_default());
+                    alike.fetch_max(late, Ordering::Relaxed);
+                    if examined.contains(&index) {
+                        continue;
+                    }
                     examined.insert(index);
                     examinations.push(examine(&term, suspect, alike, limits).map(move |finding| (index, finding)));
                 }
@@ -121,11 +130,13 @@ fn count_late(term: &Term) -> usize {
     term.member.local.read(|cluster| late_nodes(term, cluster, now_ms).len())
 }
 
-/// `alike`: the nodes that are late now. If they are many, no other node is asked.
-async fn examine(term: &Term, suspect: Suspect, alike: usize, limits: Limits) -> Finding {
+/// `most_late` is the highest number of nodes that were late together since this one became a suspect. It also grows during
+/// the examination, because a shared outage may end before it. If they are many already, no other node is asked.
+async fn examine(term: &Term, suspect: Suspect, most_late: Arc<AtomicUsize>, limits: Limits) -> Finding {
     let suspicion =
         |alike| term.member.local.read(|cluster| cluster.loss_suspicion(&loss(term, &suspect, limits))).among(alike);
     let now_ms = term.member.now_ms();
+    let alike = most_late.load(Ordering::Relaxed);
     let early = suspicion(alike);
     if term.member.local.read(|cluster| cluster.decide(early, now_ms)).restraint() == Restraint::ManyAlike {
         term.decide(suspicion(alike)).await;
@@ -139,7 +150,8 @@ async fn examine(term: &Term, suspect: Suspect, alike: usize, limits: Limits) ->
         // Heartbeats that were missed during a pause do not count.
         return Finding::Open;
     }
-    if !term.decide(suspicion(count_late(term))).await.acts() {
+    let alike = most_late.load(Ordering::Relaxed).max(count_late(term));
+    if !term.decide(suspicion(alike)).await.acts() {
         return Finding::Spared;
     }
     tracing::warn!(
