@@ -10,6 +10,9 @@ from progress import progress
 from sites import Site
 
 ALL_DAYS = 1900
+# A question that takes less than this gets more tries, because one late wake-up can double its time.
+SHORT_S = 0.1
+SHORT_TRIES = 12
 
 
 @dataclass
@@ -49,19 +52,20 @@ def questions(history: History) -> Iterator[tuple[str, str]]:
 
 
 def ask_all(site: Site, history: History) -> dict[str, Cost]:
-    """Each question gets the better time and the higher memory of two tries."""
+    """Each question gets the best time and the highest memory of its tries."""
     costs = {}
     for name, options in questions(history):
         with progress(f"asking: {name}"):
-            first = ask(site, options)
-            # A controller may reuse an answer for a moment.
-            time.sleep(2)
-            second = ask(site, options)
+            tries = [ask(site, options)]
+            while len(tries) < (SHORT_TRIES if tries[-1].seconds < SHORT_S else 2):
+                # A controller may reuse an answer for a moment.
+                time.sleep(2)
+                tries.append(ask(site, options))
         costs[name] = Cost(
-            lines=first.lines if first.lines == second.lines else None,
-            seconds=min(first.seconds, second.seconds),
-            command_mb=max(first.command_mb, second.command_mb),
-            server_mb=max(first.server_mb, second.server_mb),
+            lines=tries[0].lines if all(it.lines == tries[0].lines for it in tries) else None,
+            seconds=min(it.seconds for it in tries),
+            command_mb=max(it.command_mb for it in tries),
+            server_mb=max(it.server_mb for it in tries),
         )
     return costs
 
