@@ -6,7 +6,7 @@ mod parse;
 mod print;
 mod repeat;
 
-pub use parse::{DateError, parse, parse_past};
+pub use parse::{DateError, parse, parse_past, parse_period};
 pub use print::{TimeFormat, asctime, hour_start, iso};
 pub use repeat::{Repetition, next};
 

@@ -25,9 +25,16 @@ pub fn parse(text: &str, now: EpochSeconds, zone: &TimeZone) -> Result<EpochSeco
     Reader::new(text, now, zone, Direction::Ahead).and_then(Reader::read).map_err(|position| error(text, position))
 }
 
-/// For `sacct -S` and `-E`: the last such day or year that has begun.
+/// For the periods of Muster's own commands: the last such day or year that has begun.
 pub fn parse_past(text: &str, now: EpochSeconds, zone: &TimeZone) -> Result<EpochSeconds, DateError> {
     Reader::new(text, now, zone, Direction::Back).and_then(Reader::read).map_err(|position| error(text, position))
+}
+
+/// For `sacct -S` and `-E`, `sreport` and `sacctmgr`: a time alone is today, and only a later month is in the last year.
+pub fn parse_period(text: &str, now: EpochSeconds, zone: &TimeZone) -> Result<EpochSeconds, DateError> {
+    Reader::new(text, now, zone, Direction::BackByMonth)
+        .and_then(Reader::read)
+        .map_err(|position| error(text, position))
 }
 
 fn error(text: &str, position: usize) -> DateError {
@@ -39,6 +46,7 @@ fn error(text: &str, position: usize) -> DateError {
 enum Direction {
     Ahead,
     Back,
+    BackByMonth,
 }
 
 /// A day as far as it was written.
@@ -267,6 +275,7 @@ impl<'a> Reader<'a> {
         let shifted = match self.direction {
             Direction::Ahead if (day, time) < (self.today, self.time_now) => day.checked_add(step),
             Direction::Back if (day, time) > (self.today, self.time_now) => day.checked_sub(step),
+            Direction::BackByMonth if day.month() > self.today.month() => day.checked_sub(step),
             _ => return Ok(instant),
         };
         shifted.ok().and_then(|day| self.instant(day, time)).ok_or(0)

@@ -144,6 +144,18 @@ fn the_past_is_searched_backwards() {
 }
 
 #[test]
+fn a_period_of_slurm_goes_back_only_for_a_later_month() {
+    for (text, date) in [
+        ("23:59", "2026-11-22T23:59:00"),
+        ("1121", "2026-11-21T00:00:00"),
+        ("11/30", "2026-11-30T00:00:00"),
+        ("1201", "2025-12-01T00:00:00"),
+    ] {
+        assert_eq!(iso(parse_period(text, NOW, &TimeZone::UTC).unwrap(), &TimeZone::UTC), date, "{text}");
+    }
+}
+
+#[test]
 fn the_zone_decides_what_today_is() {
     let west = TimeZone::fixed(jiff::tz::offset(-5));
     assert_eq!(iso(parse("tomorrow", NOW, &west).unwrap(), &west), "2026-11-22T00:00:00");

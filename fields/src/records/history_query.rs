@@ -151,6 +151,6 @@ impl RunQuery {
 
 /// A time in one of sacct's forms, as seen at `now_ms`.
 pub fn past_ms(text: &str, now_ms: u64, zone: &TimeZone) -> Option<u64> {
-    let seconds = date::parse_past(text, (now_ms / 1_000).cast_signed(), zone).ok()?;
+    let seconds = date::parse_period(text, (now_ms / 1_000).cast_signed(), zone).ok()?;
     Some(u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000))
 }

@@ -1,5 +1,6 @@
 //! The query of sacct: options, then `SACCT_FORMAT`.
 
+use muster_dialect::date;
 use muster_dialect::format::{Format, parse_widths};
 use muster_dialect::jobid::JobSpec;
 use muster_dialect::memory::SizeUnit;
@@ -51,7 +52,7 @@ impl HistoryQuery {
         let stored = stored::wanted(parsed, !jobs.is_empty())?;
         let (notation, format) = (Notation::read(options.parsed)?, format(options));
         let needs_no_steps = notation.is_none() && format.fields().all(|field| !SUMS_OF_STEPS.contains(&field.name));
-        Ok(Self {
+        let query = Self {
             stored,
             notation,
             runs: RunQuery {
@@ -70,8 +71,21 @@ impl HistoryQuery {
             }
             .in_period(start_ms, end_ms, now_ms, &zone()),
             listing: options.table(format)?,
-        })
+        };
+        check_period(&query.runs, now_ms)?;
+        Ok(query)
     }
+}
+
+/// A period without an end lasts until now.
+fn check_period(runs: &RunQuery, now_ms: u64) -> Result<(), QueryError> {
+    let end_ms = if runs.end_ms == 0 { now_ms } else { runs.end_ms };
+    let [start_s, end_s] = [runs.start_ms, end_ms].map(|ms| (ms / 1_000).cast_signed());
+    if start_s <= end_s {
+        return Ok(());
+    }
+    let [start, end] = [start_s, end_s].map(|seconds| date::iso(seconds, &zone()));
+    Err(QueryError::Value(format!("Start time ({start}) requested is after end time ({end}).")))
 }
 
 fn format(options: Options<'_>) -> Format<&'static Field<Run>> {

@@ -75,6 +75,6 @@ impl ReportQuery {
 }
 
 fn seconds(text: &str, now: i64) -> Result<i64, QueryError> {
-    date::parse_past(text, now, &zone())
+    date::parse_period(text, now, &zone())
         .map_err(|_| QueryError::Bare(format!("Invalid time specification (pos=0): {text}")))
 }
