@@ -178,7 +178,7 @@ impl Job {
     /// How long it waited after it could have started.
     pub(crate) fn planned_s(&self) -> u64 {
         let start_ms = self.run_start_ms();
-        between_s(self, self.row.eligible_ms, if start_ms == 0 { self.row.end_ms } else { start_ms })
+        between_s(self, self.eligible_ms(), if start_ms == 0 { self.row.end_ms } else { start_ms })
     }
 
     /// Why the job waited, if it ended without a run. As in Slurm, accounting has no reason of a job that still waits.

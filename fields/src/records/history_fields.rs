@@ -154,7 +154,7 @@ const OWN: &[Field<Run>] = &[
     both("Elapsed", 10, |j| seconds(j.info.run_ms / 1000), |run, s| seconds(run.elapsed_s(s)))
         .both_json("time/elapsed", Number),
     both("ElapsedRaw", 10, |j| number(j.info.run_ms / 1000), |run, s| number(run.elapsed_s(s))),
-    both("Eligible", 19, |j| time(j.row.eligible_ms), |_, s| time(s.progress.start_ms))
+    both("Eligible", 19, |j| time(j.eligible_ms()), |_, s| time(s.progress.start_ms))
         .or("Unknown")
         .json("time/eligible", Number),
     both("End", 19, |j| time(j.row.end_ms), |_, s| time(s.progress.end_ms))

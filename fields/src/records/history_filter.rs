@@ -74,7 +74,7 @@ impl RunFilter {
 /// sacct(1): a question by time lists the jobs that were eligible to run by the end of the period.
 pub(super) fn was_eligible(job: &Job, period_ms: &RangeInclusive<u64>) -> bool {
     has_begun(&job.row)
-        || ((1..=job.now_ms.min(*period_ms.end())).contains(&job.row.eligible_ms) && !job.waits_for_tasks())
+        || ((1..=job.now_ms.min(*period_ms.end())).contains(&job.eligible_ms()) && !job.waits_for_tasks())
 }
 
 fn is_within(wanted: &Option<RangeInclusive<u32>>, own: u32) -> bool {

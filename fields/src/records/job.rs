@@ -123,6 +123,13 @@ impl Job {
         }
     }
 
+    /// When it could start at the earliest; 0: not known. As in Slurm, a job that is held at its requeue has its begin time.
+    pub(crate) fn eligible_ms(&self) -> u64 {
+        let begin_ms = self.spec.timing.begin_ms;
+        let is_requeued = self.row.restarts != 0 && begin_ms >= self.row.submit_ms;
+        if self.row.eligible_ms == 0 && is_requeued { begin_ms } else { self.row.eligible_ms }
+    }
+
     /// Whether the limit of its array holds it back. Slurm does not count such a task as eligible.
     pub fn waits_for_tasks(&self) -> bool {
         self.row.reason == u32::from(Reason::JobArrayTaskLimit.code())

@@ -152,7 +152,7 @@ const JOB: &[Field<Job>] = &[
         .json("derived_exit_code", Exit)
         .history("DerivedExitCode", 15)
         .history_json("derived_exit_code", Exit, 0),
-    name("EligibleTime", "ELIGIBLE_TIME", |j| time(if j.waits_for_tasks() { 0 } else { j.row.eligible_ms }))
+    name("EligibleTime", "ELIGIBLE_TIME", |j| time(if j.waits_for_tasks() { 0 } else { j.eligible_ms() }))
         .json("eligible_time", Set),
     letter('e', "EndTime", "END_TIME", |j| time(j.end_ms())).lua_number(&["end_time"]).usual().json("end_time", Set),
     letter('x', "ExcNodes", "EXC_NODES", |j| sorted_hosts(&j.spec.request.excluded_nodes))
