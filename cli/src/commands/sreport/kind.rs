@@ -74,7 +74,10 @@ impl ReportKind {
         let Some((report, rest)) = rest.split_first() else {
             return bare(format!("too few arguments for keyword:{name}"));
         };
-        match reports.iter().find(|(name, least, _)| means(report, name, *least)) {
+        // Except for the reports of jobs, Slurm compares only the letters that tell them apart, so `topuser` is a report.
+        let letters = |least: usize| report.get(..least).filter(|_| *name != "job").unwrap_or(report);
+        let meant = reports.iter().filter(|(name, least, _)| means(letters(*least), name, *least));
+        match meant.max_by_key(|(_, least, _)| least) {
             Some((_, _, kind)) => Ok((*kind, rest)),
             None => bare(format!("Not valid report {report}\n{valid}")),
         }
