@@ -108,6 +108,12 @@ fn of_slurmdbd(pair: &Pair, config: &Config) -> (Effect, &'static str, String) {
         "disablearchivecommands" if is_on => (Effect::NotEnforced, "administrators can archive with sacctmgr"),
         "allresourcesabsolute" if is_on => (Effect::Differs, "give each resource Flags=Absolute"),
         "allownodefacct" if is_on => (Effect::Differs, "each user has a default account"),
+        "purgejobenvafter" | "purgejobscriptafter" => {
+            (Effect::Differs, "scripts and environments stay until their job is purged")
+        }
+        "archivejobenv" | "archivejobscript" | "archivesuspend" | "purgesuspendafter" => {
+            (Effect::Ignored, "these records are purged with their job")
+        }
         _ if Retention::is_key(&key) => (Effect::Ignored, "the same key of slurm.conf counts"),
         _ => (Effect::Ignored, "there is no slurmdbd and no database"),
     };

@@ -46,7 +46,7 @@ fn run(arguments: &Arguments<'_>) -> u8 {
             "Muster does not enforce some restrictions of these files: replace the rows marked NOT ENFORCED, or accept them with --force",
         ),
         Some(Effect::Differs) if !force => told(
-            "jobs or nodes would behave otherwise than in Slurm: remove the settings marked DIFFERS, or accept them with --force",
+            "jobs or nodes would behave otherwise than in Slurm: change the files as the rows marked DIFFERS require, or accept them with --force",
         ),
         _ if dry_run => printed,
         _ => adopt(&root).map_or_else(|why| told(&why), |()| printed),
