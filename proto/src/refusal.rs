@@ -62,6 +62,13 @@ pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> Strin
         (RefusalCode::NodeOfSlurm, [name]) => {
             format!("{name} belongs to Slurm, so Muster does not switch it on or off")
         }
+        (RefusalCode::QosHasJobs, [cluster, qos, jobs @ ..]) => {
+            let line = |[id, account, user]: &[String; 3]| {
+                format!("\n JobID = {id:<10} C = {cluster:<10} A = {account:<10} U = {user:<9} Q = {qos:<9}")
+            };
+            let lines: String = jobs.as_chunks().0.iter().map(line).collect();
+            format!("Error with request: Job(s) active, cancel job(s) before remove{lines}")
+        }
         // A newer controller can send a code that this program does not know.
         (_, values) => format!("refusal {} ({})", coded.code, values.join(", ")),
     }

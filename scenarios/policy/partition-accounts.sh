@@ -1,6 +1,6 @@
 #!/bin/bash
-# AllowAccounts and DenyAccounts: jobs of other accounts are taken and wait with the reason; naming an account does not
-# admit its children.
+# AllowAccounts and DenyAccounts: jobs of other accounts are taken and wait with the reason; an account stands for
+# those below it too.
 # slurm.conf(5): AllowAccounts, DenyAccounts, EnforcePartLimits=NO
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos
@@ -20,7 +20,9 @@ submit bob -p p1
 B=$JOB
 await_reason $B "$W (p1 allows pa not pb)"
 submit carol -p p1
-await_reason $JOB "$W (p1 allows pa not pc)"
+await_state $JOB RUNNING
+submit carol -p p2
+await_reason $JOB "$W (p2 denies pa including pc)"
 submit alice -p p2
 await_reason $JOB "$W (p2 denies pa including pa)"
 submit bob -p p2

@@ -20,3 +20,7 @@ await_state $JOB RUNNING
 run scontrol create reservation=r2 starttime=now duration=10 users=alice licenses=matlab:9 flags=any_nodes
 expect 1 $RC "exit code"
 expect_part "Error creating the reservation: Invalid license specification" "$OUT$ERR"
+add_reservation r3 starttime=now duration=10 users=alice licenses=matlab:1 flags=license_only nodecnt=0 partition=main
+expect "(null) 0" "$(shown reservation r3 Nodes) $(shown reservation r3 NodeCnt)"
+must scontrol update reservation=r3 nodecnt=0
+expect 0 "$(shown reservation r3 NodeCnt)"

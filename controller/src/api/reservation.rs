@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use muster_dialect::{errno, hostlist};
-use muster_model::cluster::Feature;
-use muster_proto::durable::{DeleteReservation, NameListChange, PutReservation, command, name_list_change::How};
+use muster_model::cluster::{Cluster, Feature};
+use muster_proto::durable::{
+    DeleteReservation, NameListChange, PutReservation, ReservationFlag, command, name_list_change::How,
+};
 
 use super::call::{ApiResult, Call};
 use crate::request::Refusal;
@@ -56,6 +58,7 @@ impl Call<'_> {
             let changed = self.changed_nodes(&request.name, changes);
             request.nodes = Some(changed.ok_or_else(|| Refusal::slurm(errno::ESLURM_INVALID_NODE_NAME))?);
         }
+        self.drop_zero_counts(&mut request)?;
         request.skip_to_ms = 0;
         if request.skip {
             let now_ms = self.member.now_ms();
@@ -63,6 +66,30 @@ impl Call<'_> {
             request.skip_to_ms = row.map_or(0, |row| next_start_ms(&row, now_ms));
         }
         self.change(command::Body::PutReservation(request)).await
+    }
+
+    /// A count of zero is no count. Only a reservation with `ANY_NODES` can do without nodes.
+    fn drop_zero_counts(&self, request: &mut PutReservation) -> Result<(), Refusal> {
+        let has_node_count = !request.node_counts.is_empty();
+        for counts in [&mut request.node_counts, &mut request.core_counts] {
+            if counts.iter().all(|count| *count == 0) {
+                counts.clear();
+            }
+        }
+        let has_nodes = request.nodes.is_some() || request.devices.is_some();
+        let has_counts = !request.node_counts.is_empty() || !request.core_counts.is_empty();
+        // As in Slurm, a new reservation of a partition alone gets all of its nodes.
+        if !has_node_count || has_nodes || has_counts || (request.create && request.licenses.is_none()) {
+            return Ok(());
+        }
+        let any_nodes = i32::from(ReservationFlag::AnyNodes);
+        let has_flag = |cluster: &Cluster| {
+            cluster.reservations.row(&request.name).is_some_and(|row| row.flags.contains(&any_nodes))
+        };
+        if request.add_flags.contains(&any_nodes) || self.member.local.read(has_flag) {
+            return Ok(());
+        }
+        Err(Refusal::slurm(errno::ESLURM_RESERVATION_INVALID))
     }
 
     /// The nodes of a reservation after changes such as `+n1,-n[2-4]`. `None`: a name is wrong, or no node would be left.

@@ -31,6 +31,11 @@ fn shows_use(group: Group, accounting: &Accounting, usage: &Visibility) -> bool 
 /// `who` has the limit.
 fn sentence(who: &str, exceeded: &Exceeded) -> String {
     let Exceeded { reason, limit, present, with_job, .. } = *exceeded;
+    if reason == Reason::InvalidQos {
+        return format!(
+            "{who} may no longer use the job's QOS ({reason}). Give the job another one with \"scontrol update\"."
+        );
+    }
     if reason == Reason::QosUsageThreshold {
         let [present, limit] = [present, limit].map(|millionths| millionths as f64 / 1e6);
         return format!("{who} has a fair share of {present}, and the QOS needs {limit} ({reason}).");

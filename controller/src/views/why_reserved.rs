@@ -28,7 +28,7 @@ pub(super) fn reserved(
     mentions: &mut Mentions,
 ) -> Reserved {
     let (class, all) = (&job.interned().class, cluster.reservations.in_force());
-    let choices = all.choices(class, &cluster.accounting);
+    let choices = all.choices(class, &cluster.accounting, &cluster.inventory());
     let own = choices.first().copied().flatten().filter(|_| !class.reservation.is_empty()).map(|it| &**it);
     if let Some(own) = own.filter(|own| now_ms < own.window(now_ms).start && !own.is_open(now_ms)) {
         let sentence = match privacy.shows_reservation(&own.row.name) {
@@ -44,7 +44,10 @@ pub(super) fn reserved(
     let stay = Stay::new(own, now_ms, limit_s);
     let mut nodes = possible_nodes(cluster, job, &partitions);
     nodes.retain(|node| own.is_none_or(|own| !own.confines() || own.cores_on(node.index()).is_some()));
-    let is_choice = |other: &Reservation| choices.iter().flatten().any(|it| it.row.id == other.row.id);
+    let is_choice = |other: &Reservation| {
+        let has_time = partitions.iter().any(|rules| other.has_time_for(class, rules, now_ms));
+        has_time && choices.iter().flatten().any(|it| it.row.id == other.row.id)
+    };
     let others = all.iter().filter(|other| !is_choice(other) && stay.meets(other));
     let sentences = others.filter_map(|other| {
         let is_kept = |node: &&&Arc<Node>| {

@@ -18,7 +18,8 @@ impl Cluster {
     /// As it is now. Nothing is copied.
     pub fn account_state(&self) -> AccountState {
         let (priorities, preemption) = (self.priorities(), self.preempt_rules().settings);
-        AccountState { priorities, preemption, enforces_limits: self.limit_check().enforce.limits }
+        let enforce = self.limit_check().enforce;
+        AccountState { priorities, preemption, enforces_limits: enforce.limits || enforce.qos }
     }
 }
 

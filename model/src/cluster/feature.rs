@@ -212,6 +212,12 @@ features! {
     SilentRuns = 14, "A run ends at most `SlurmdTimeout` after the last heartbeat of its silent node, and no budget ends it meanwhile.";
     EndsAtLimit = 14, "A run that its time limit ends is TIMEOUT and ends at that limit, whoever notices it first.";
     UnconfirmedRuns = 14, "After a restore, a run has a lost result if it fails with a node before all its nodes have reported.";
+    SubAccountsInLists = 14, "`AllowAccounts` and `DenyAccounts` include the accounts below the named ones.";
+    LostQos = 14, "Where QOS are enforced, a job waits while its association lacks its QOS. A QOS with jobs cannot be deleted.";
+    QosByAdministrators = 14, "Only administrators add, change and delete a QOS.";
+    RootInReservations = 14, "Root and `SlurmUser` may use every reservation.";
+    ReservationEndsNow = 14, "An update can end a reservation that has begun at once.";
+    MaintenanceKeepsNodes = 14, "A reservation with `MAINT` keeps a node that is drained or down.";
 }
 
 impl Feature {

@@ -56,6 +56,8 @@ pub struct Partition {
     pub deny_qos: Vec<String>,
     /// Whether these four lists name an account or a QOS in any case.
     pub ignores_case: bool,
+    /// Whether an account in these lists stands for the accounts below it too.
+    pub lists_sub_accounts: bool,
     /// `QOS`: its limits hold in this partition; empty: none.
     pub qos: String,
     /// `PriorityTier`
@@ -137,6 +139,7 @@ impl Partition {
             allow_qos: only(&conf.allow_qos),
             deny_qos: conf.deny_qos.clone(),
             ignores_case: false,
+            lists_sub_accounts: false,
             shares_with_others: false,
             qos: conf.qos.clone().unwrap_or_default().to_lowercase(),
             priority_tier: conf.priority_tier,
@@ -204,6 +207,7 @@ impl Partition {
             allow_qos: None,
             deny_qos: Vec::new(),
             ignores_case: false,
+            lists_sub_accounts: false,
             shares_with_others: false,
             qos: String::new(),
             priority_tier: 1,

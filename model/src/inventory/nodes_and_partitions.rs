@@ -225,6 +225,8 @@ pub struct Inventory {
     pub(crate) is_dragonfly: bool,
     /// A request for 0 of a license is no request, so its name need not exist.
     pub(crate) ignores_zero_licenses: bool,
+    /// The user who may use every reservation, as root may. `None`: neither of them may.
+    pub(crate) slurm_user: Option<String>,
     /// What jobs may wait for although the cluster lacks it.
     pub awaited: Awaited,
     /// `None`: no feature can change.
@@ -286,6 +288,7 @@ impl Inventory {
             are_trees_optional: false,
             is_dragonfly: false,
             ignores_zero_licenses: false,
+            slurm_user: None,
             awaited: Awaited::default(),
             helpers: None,
             external: Arc::default(),

@@ -163,7 +163,7 @@ pub struct LimitCheck<'a> {
     pub usages: &'a Usages,
     /// When running jobs were last charged, seconds since the epoch.
     pub charged_s: u64,
-    /// `AccountingStorageEnforce`
+    /// `AccountingStorageEnforce`, as far as it holds for jobs that wait.
     pub enforce: AccountingEnforce,
     /// Seconds since the epoch.
     pub now_s: u64,
@@ -226,7 +226,9 @@ impl<'a> LimitCheck<'a> {
     /// The first limit because of which the job may not start now.
     pub fn exceeded(&self, owner: &Owner, job: &Demand) -> Option<Exceeded> {
         let limits = self.in_force(owner, QOS_STEPS, ASSOCIATION_STEPS);
-        self.below_threshold(owner).or_else(|| self.first_exceeded(&limits, owner, job))
+        self.lost_qos(owner)
+            .or_else(|| self.below_threshold(owner))
+            .or_else(|| self.first_exceeded(&limits, owner, job))
     }
 
     /// Whether the job takes less than `MinTRESPerJob`.
@@ -252,6 +254,23 @@ impl<'a> LimitCheck<'a> {
         let factor = qos.and_then(|qos| qos.row.usage_factor);
         let charged = factor.map(|factor| Demand { time_limit_s: scaled(job.time_limit_s, factor), ..job.clone() });
         limits.iter().find_map(|limit| self.check(charged.as_ref().unwrap_or(job), limit))
+    }
+
+    /// Where QOS are enforced, jobs wait while their association does not have their QOS.
+    fn lost_qos(&self, owner: &Owner) -> Option<Exceeded> {
+        if !self.enforce.qos || owner.qos.is_empty() {
+            return None;
+        }
+        let association = owner.association(self.accounting)?;
+        (!self.accounting.allows_qos(association, &owner.qos)).then_some(Exceeded {
+            reason: Reason::InvalidQos,
+            group: Group::Association(association.row.association),
+            resource: None,
+            limit: 0,
+            present: 0,
+            with_job: 0,
+            is_time: false,
+        })
     }
 
     /// `EnforceUsageThreshold`: jobs wait while the fair share of their association is below `UsageThreshold`.

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 use muster_dialect::state::PartitionState;
 use muster_proto::durable::Request;
 
+use crate::accounting::Accounting;
 use crate::config::Partition;
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::Denial;
@@ -20,6 +21,7 @@ pub fn admits(
     class: &JobClass,
     partition: &InventoryPartition,
     inventory: &Inventory,
+    accounting: &Accounting,
     reserved: bool,
 ) -> Result<(), Denial> {
     let rules = &partition.rules;
@@ -29,11 +31,11 @@ pub fn admits(
         PartitionState::Up | PartitionState::Drain => {}
     }
     admits_user(class, rules)?;
-    admits_account(class, rules)?;
+    admits_account(class, rules, accounting)?;
     if rules.requires_reservation && !reserved {
         return Err(Denial::Reservation);
     }
-    within_limits(class, partition, inventory)
+    within_limits(class, partition, inventory, accounting)
 }
 
 /// Whether the partition accepts new jobs. If it is DOWN, it accepts all except those that must start at once.
@@ -63,40 +65,58 @@ pub fn admits_groups(groups: &[String], rules: &Partition) -> bool {
 }
 
 /// Whether the account and the QOS may use the partition. Without accounting, jobs have no QOS.
-pub fn admits_account(class: &JobClass, rules: &Partition) -> Result<(), Denial> {
-    let allows = |allowed: &Option<Vec<String>>, denied: &[String], name: &String| {
-        allowed.as_ref().is_none_or(|names| rules.lists(names, name)) && !rules.lists(denied, name)
-    };
-    if !allows(&rules.allow_accounts, &rules.deny_accounts, &class.account) {
+pub fn admits_account(class: &JobClass, rules: &Partition, accounting: &Accounting) -> Result<(), Denial> {
+    let has_account = |list: &[String]| lists_account(rules, list, &class.account, accounting);
+    if !rules.allow_accounts.as_deref().is_none_or(has_account) || has_account(&rules.deny_accounts) {
         return Err(Denial::Account);
     }
-    if !class.qos.is_empty() && !allows(&rules.allow_qos, &rules.deny_qos, &class.qos) {
+    let has_qos = |list: &[String]| rules.lists(list, &class.qos);
+    if !class.qos.is_empty() && (!rules.allow_qos.as_deref().is_none_or(has_qos) || has_qos(&rules.deny_qos)) {
         return Err(Denial::Qos);
     }
     Ok(())
 }
 
+/// slurm.conf(5): an account in one of the partition's lists stands for the accounts below it too.
+fn lists_account(rules: &Partition, list: &[String], account: &str, accounting: &Accounting) -> bool {
+    if list.is_empty() {
+        return false;
+    }
+    let own = accounting.association(account, "", "").filter(|_| rules.lists_sub_accounts);
+    let mut lineage = own.into_iter().flat_map(|own| accounting.lineage(own));
+    rules.lists(list, account) || lineage.any(|above| rules.lists(list, &above.row.account))
+}
+
 /// What Slurm shows instead of the reason if [`admits_account`] denies; else empty.
-pub fn account_text(denial: Denial, class: &JobClass, rules: &Partition) -> String {
+pub fn account_text(denial: Denial, class: &JobClass, rules: &Partition, accounting: &Accounting) -> String {
     let (what, allowed, denied, own) = match denial {
         Denial::Account => ("account", &rules.allow_accounts, &rules.deny_accounts, &class.account),
         Denial::Qos => ("QOS", &rules.allow_qos, &rules.deny_qos, &class.qos),
         _ => return String::new(),
     };
+    let has_own = |list: &[String]| match denial {
+        Denial::Account => lists_account(rules, list, own, accounting),
+        _ => rules.lists(list, own),
+    };
     let why = match allowed {
-        Some(allowed) if !rules.lists(allowed, own) => format!("{} allows {} not {own}", rules.name, allowed.join(",")),
+        Some(allowed) if !has_own(allowed) => format!("{} allows {} not {own}", rules.name, allowed.join(",")),
         _ => format!("{} denies {} including {own}", rules.name, denied.join(",")),
     };
     format!("Job's {what} not permitted to use this partition ({why})")
 }
 
 /// The limits that `EnforcePartLimits` enforces.
-pub fn within_limits(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Result<(), Denial> {
+pub fn within_limits(
+    class: &JobClass,
+    partition: &InventoryPartition,
+    inventory: &Inventory,
+    accounting: &Accounting,
+) -> Result<(), Denial> {
     let max_time_s = partition.rules.max_time_s.filter(|_| !class.request.any_time_limit);
     if max_time_s.is_some_and(|max| class.time_limit_s.is_some_and(|limit| limit > max)) {
         return Err(Denial::TimeLimit);
     }
-    admits_account(class, &partition.rules)?;
+    admits_account(class, &partition.rules, accounting)?;
     within_size(class, partition, inventory)
 }
 

@@ -10,6 +10,9 @@ use std::sync::Arc;
 use muster_proto::durable::{AccessList, ReservationFlag, ReservationRow, ReservedDevices};
 
 use crate::accounting::Accounting;
+use crate::config::Partition;
+use crate::inventory::Inventory;
+use crate::policy::partition::time_limit_s;
 use crate::resources::licenses::{Licenses, parse};
 use crate::resources::{GresKind, JobClass};
 
@@ -73,8 +76,23 @@ impl Reservation {
         whole.or_else(|| self.devices_on(node).find(|(of, _)| of == kind).map(|(_, count)| count))
     }
 
-    /// Whether jobs of this class may use it: their owner, their QOS and each of their partitions must match.
-    pub fn admits(&self, class: &JobClass, accounting: &Accounting) -> bool {
+    /// Whether jobs of this class may use it. Those of root and `SlurmUser` always may.
+    pub fn admits(&self, class: &JobClass, accounting: &Accounting, inventory: &Inventory) -> bool {
+        let is_administrator = |slurm_user: &String| class.user == 0 || class.user_name == *slurm_user;
+        inventory.slurm_user.as_ref().is_some_and(is_administrator) || self.lists(class, accounting)
+    }
+
+    /// Whether a job that starts at `now_ms` has the time for it. The end of a reservation ends its jobs, so a magnetic one
+    /// draws only a job whose time limit ends before that.
+    pub fn has_time_for(&self, class: &JobClass, rules: &Partition, now_ms: u64) -> bool {
+        let longest_ms = u64::from(time_limit_s(class, rules).max(class.time_max_s)) * 1_000;
+        !class.reservation.is_empty()
+            || self.has(ReservationFlag::Flex)
+            || now_ms.saturating_add(longest_ms) <= self.window(now_ms).end
+    }
+
+    /// Their owner, their QOS and each of their partitions must match.
+    fn lists(&self, class: &JobClass, accounting: &Accounting) -> bool {
         self.admits_owner(class, accounting)
             && lets_in(self.row.qos.as_ref(), &class.qos)
             && class.partitions.iter().all(|name| lets_in(self.row.allowed_partitions.as_ref(), name))
@@ -85,7 +103,7 @@ impl Reservation {
         names_owners(&self.row) && self.admits_owner(class, accounting)
     }
 
-    /// Users or groups, and accounts, must match. An account stands for those below it too. Root has no special rights.
+    /// Users or groups, and accounts, must match. An account stands for those below it too.
     fn admits_owner(&self, class: &JobClass, accounting: &Accounting) -> bool {
         let row = &self.row;
         let is_user = row.users.iter().any(|user| user.uid == class.user);
@@ -163,8 +181,13 @@ impl Reservations {
 
     /// What jobs of this class may use, in the order in which it is tried: the reservations that they name, else
     /// magnetic ones and then none.
-    pub fn choices(&self, class: &JobClass, accounting: &Accounting) -> Vec<Option<&Arc<Reservation>>> {
-        let admits = |reservation: &&Arc<Reservation>| reservation.admits(class, accounting);
+    pub fn choices(
+        &self,
+        class: &JobClass,
+        accounting: &Accounting,
+        inventory: &Inventory,
+    ) -> Vec<Option<&Arc<Reservation>>> {
+        let admits = |reservation: &&Arc<Reservation>| reservation.admits(class, accounting, inventory);
         if !class.reservation.is_empty() {
             let named = class.reservation.split(',').filter_map(|name| self.get(name));
             return named.filter(admits).map(Some).collect();
@@ -216,7 +239,7 @@ pub(crate) mod tests {
     fn users_and_accounts_must_both_match_and_a_minus_excludes() {
         let user = |uid| ReservationUser { uid, name: String::new() };
         let class = |user, account: &str| JobClass { user, account: account.into(), ..JobClass::default() };
-        let admits = |it: &Reservation, class: &JobClass| it.admits(class, &Accounting::default());
+        let admits = |it: &Reservation, class: &JobClass| it.lists(class, &Accounting::default());
         let mut one = reservation(1, 0, &[]);
         one.row.users = vec![user(7)];
         one.row.accounts = vec!["pa".into()];

@@ -70,9 +70,21 @@ pub(super) struct AccountLimits {
 }
 
 impl AccountLimits {
-    /// Whether any limit may hold.
+    /// Whether any limit may hold, or a job may lack its QOS.
     pub(super) fn are_enforced(&self) -> bool {
-        self.rules.enforce.limits
+        self.rules.enforce.limits || self.rules.enforce.qos
+    }
+
+    pub(super) fn accounting(&self) -> &Accounting {
+        &self.rules.accounting
+    }
+
+    /// Unless associations are enforced, a job's account may be created later, below one that a partition or a reservation names.
+    pub(super) fn has_same_accounts(&self, new: &AccountRules) -> bool {
+        fn ids(rules: &AccountRules) -> impl Iterator<Item = &u32> {
+            rules.accounting.associations.iter().filter(|(_, it)| it.row.user.is_empty()).map(|(id, _)| id)
+        }
+        self.has_same_accounting(new) || new.enforce.associations || ids(&self.rules).eq(ids(new))
     }
 
     /// Takes over what was read. Returns whether more jobs may start than before.

@@ -31,6 +31,7 @@ use crate::policy::partition::UNLIMITED_S;
 use crate::policy::reserved::Stay;
 use crate::policy::topology::blocked_by;
 use crate::policy::{Denial, allocation};
+use crate::resources::JobClass;
 use crate::sched::account_limits::AccountLimits;
 use crate::sched::availability::Planned;
 use crate::sched::class_plan::{ClassPlan, Opening};
@@ -184,7 +185,7 @@ impl Cycle<'_> {
     fn fits(&mut self, turn: Turn) -> bool {
         let scopes = self.scopes.clone();
         let Some(partition) = scopes.get(&turn.place.scope) else { return false };
-        let is_left_out = self.is_left_out(turn.class, turn.place) || self.is_over_misfits(turn.queue);
+        let is_left_out = self.is_left_out(turn.class, turn.queue, turn.place) || self.is_over_misfits(turn.queue);
         let Ok(prepared) = self.prepare(turn, partition) else { return false };
         !is_left_out
             && self.is_within_limits(turn, partition).is_ok()
@@ -197,10 +198,15 @@ impl Cycle<'_> {
     }
 
     /// Whether jobs of this class cannot start, whatever is free.
-    fn is_left_out(&self, class: u64, place: &Place) -> bool {
+    fn is_left_out(&self, class: u64, queue: &ClassQueue, place: &Place) -> bool {
         self.refused.contains_key(&class)
             || self.never.reason(class, place.number).is_some()
-            || self.closed.contains(&place.scope.reservation)
+            || !self.is_open(&place.scope, &queue.class)
+    }
+
+    /// Whether the reservation of the scope, if it has one, takes jobs of this class now.
+    fn is_open(&self, scope: &Scope, class: &JobClass) -> bool {
+        !self.closed.contains(&scope.reservation) && self.pool.has_time_in(scope, class, self.now_ms)
     }
 
     fn look_at_all(&mut self, queue: &Queue) {
@@ -277,7 +283,7 @@ impl Cycle<'_> {
             self.reasons.note(turn.sluid, reason);
             return None;
         }
-        if self.closed.contains(&turn.place.scope.reservation) {
+        if !self.is_open(&turn.place.scope, &turn.queue.class) {
             self.reasons.note(turn.sluid, PendingReason::of(Reason::Reservation));
             return None;
         }
@@ -602,7 +608,7 @@ impl Skip for MayFit<'_, '_> {
         let key = (class, place.number);
         self.0.known.full.contains(&key)
             || self.0.known.at_limit.contains(&key)
-            || self.0.is_left_out(class, place)
+            || self.0.is_left_out(class, queue, place)
             || self.0.is_over_misfits(queue)
     }
 }
@@ -627,7 +633,7 @@ impl Skip for First<'_, '_> {
     }
 
     fn is_closed(&self, class: u64, queue: &ClassQueue, place: &Place) -> bool {
-        (self.explained && self.cycle.is_left_out(class, place))
+        (self.explained && self.cycle.is_left_out(class, queue, place))
             || (self.explained && self.cycle.known.unplanned.contains(&(class, place.number)))
             || self.cycle.skips_at_limit((class, place.number))
             || self.cycle.is_over_misfits(queue)

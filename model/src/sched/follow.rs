@@ -217,6 +217,7 @@ impl Standing {
         let (all, known) = (&update.reservations, &self.pool.reservations);
         let same = same && (Arc::ptr_eq(all, known) || all.admits_as(known));
         let same = same && self.accounts.has_same_preemptors(&update.accounts);
+        let same = same && self.accounts.has_same_accounts(&update.accounts);
         let known = same && Arc::ptr_eq(&inventory, &self.pool.inventory);
         match self.read.changes.filter(|_| known).and_then(|known| cluster.recent.since(known)) {
             Some(changed) => self.look_at(&mut update, cluster, changed),

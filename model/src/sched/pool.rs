@@ -23,11 +23,12 @@ use crate::policy::reserved::{Stay, open_cores, open_devices};
 use crate::policy::watts::Draw;
 use crate::policy::{Extent, Occupants};
 use crate::resources::licenses::Licenses;
-use crate::resources::{BitSet, GresKind, NodeFree, devices_in};
+use crate::resources::{BitSet, GresKind, JobClass, NodeFree, devices_in};
 use crate::sched::amounts::{Amounts, Counted};
 use crate::sched::availability::{Availability, Planned, Precedence};
 use crate::sched::license_pool::LicensePool;
 use crate::sched::paused_nodes::PausedNodes;
+use crate::sched::queue::Scope;
 use crate::sched::reserved::{ReservedNode, next_change};
 use crate::sched::timeline::{Time, Timeline};
 
@@ -479,6 +480,15 @@ impl Pool {
     /// Whether reservations have a part of the node, now or later.
     pub(super) fn is_reserved(&self, position: u32) -> bool {
         self.reserved.contains(position)
+    }
+
+    /// See [`crate::policy::reservation::Reservation::has_time_for`].
+    pub(super) fn has_time_in(&self, scope: &Scope, class: &JobClass, start_ms: u64) -> bool {
+        if scope.reservation == 0 {
+            return true;
+        }
+        let found = self.reservations.by_id(scope.reservation).zip(self.inventory.partitions.get(&scope.partition));
+        found.is_none_or(|(reservation, partition)| reservation.has_time_for(class, &partition.rules, start_ms))
     }
 
     /// The free cores and devices of a node that reservations leave to a job, as in [`NodeNow`].

@@ -88,7 +88,7 @@ impl Standing {
         let fits = |name: &str| {
             let partition = self.pool.inventory.partitions.get(name)?;
             partition::admits_user(class, &partition.rules).ok()?;
-            partition::admits(class, partition, &self.pool.inventory, false).ok()?;
+            partition::admits(class, partition, &self.pool.inventory, self.accounts.accounting(), false).ok()?;
             let scope = Scope { partition: name.to_owned(), reservation: 0 };
             let prepared = Prepared::new(&self.pool, class, &scope, partition).ok()?;
             let demand = Demand::of(&prepared, &self.pool)?;

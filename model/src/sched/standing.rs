@@ -272,7 +272,7 @@ impl Standing {
     pub(super) fn places_of(&mut self, class: &Arc<JobClass>) -> Result<Vec<Place>, PendingReason> {
         let mut places: Vec<Place> = Vec::new();
         let mut reasons = Vec::new();
-        let choices = self.pool.reservations.choices(class, &self.priorities.accounts.accounting);
+        let choices = self.pool.reservations.choices(class, self.accounts.accounting(), &self.pool.inventory);
         let reservations: Vec<u32> = choices.into_iter().map(|choice| choice.map_or(0, |it| it.row.id)).collect();
         if reservations.is_empty() {
             return Err(Denial::Reservation.into());
@@ -286,7 +286,8 @@ impl Standing {
                 Ok(_) => {}
                 Err(denial) => {
                     let partition = self.pool.inventory.partitions.get(&scope.partition);
-                    let text = partition.map(|it| partition::account_text(denial, class, &it.rules));
+                    let text = partition
+                        .map(|it| partition::account_text(denial, class, &it.rules, self.accounts.accounting()));
                     reasons.push(PendingReason { detail: text.unwrap_or_default(), ..denial.into() });
                 }
             }
@@ -300,7 +301,7 @@ impl Standing {
     fn place(&mut self, class: &Arc<JobClass>, number: usize, scope: Scope) -> Result<Place, Denial> {
         let inventory = &self.pool.inventory;
         let partition = inventory.partitions.get(&scope.partition).ok_or(Denial::Partition)?;
-        partition::admits(class, partition, inventory, scope.reservation != 0)?;
+        partition::admits(class, partition, inventory, self.accounts.accounting(), scope.reservation != 0)?;
         if scope.reservation != 0 {
             Arc::make_mut(&mut self.scopes).add(&scope, &self.pool.reservations);
         }

@@ -211,6 +211,7 @@ fn partition(text: &str, index: &BTreeMap<String, u32>) -> Partition {
         max_cpus_per_socket: None,
         consumes: None,
         ignores_case: true,
+        lists_sub_accounts: true,
         shares_with_others: true,
         alloc_nodes: None,
         alternate: String::new(),

@@ -84,10 +84,12 @@ impl Standing {
     }
 
     fn cause(&self, class: &Arc<JobClass>) -> Cause {
-        let inventory = &self.pool.inventory;
+        let (inventory, accounting) = (&self.pool.inventory, self.accounts.accounting());
         let denials = class.partitions.iter().map(|name| {
             let admitted = match inventory.partitions.get(name) {
-                Some(partition) => partition::admits(class, partition, inventory, !class.reservation.is_empty()),
+                Some(partition) => {
+                    partition::admits(class, partition, inventory, accounting, !class.reservation.is_empty())
+                }
                 None => Err(Denial::Partition),
             };
             (name.clone(), admitted)

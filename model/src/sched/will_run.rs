@@ -41,7 +41,8 @@ pub fn will_run(standing: &mut Standing, spec: &JobSpec) -> Result<Estimate, Den
     let class = Arc::new(JobClass::of(spec));
     let from = seconds(spec.timing.begin_ms.saturating_add(999)).max(pool.now);
     let mut scopes = Scopes::new(inventory.clone());
-    let choices = pool.reservations.choices(&class, &standing.priorities.accounts.accounting);
+    let accounting = standing.accounts.accounting();
+    let choices = pool.reservations.choices(&class, accounting, &inventory);
     let choices: Vec<u32> = choices.into_iter().map(|choice| choice.map_or(0, |it| it.row.id)).collect();
     let places = choices.iter().flat_map(|reservation| {
         class.partitions.iter().map(|name| Scope { partition: name.clone(), reservation: *reservation })
@@ -49,8 +50,9 @@ pub fn will_run(standing: &mut Standing, spec: &JobSpec) -> Result<Estimate, Den
     let openings = places.filter_map(|scope| {
         scopes.add(&scope, &pool.reservations);
         let partition = scopes.get(&scope)?;
-        partition::admits(&class, partition, &inventory, scope.reservation != 0).ok()?;
-        earliest_in(pool, &class, &scope, partition, from)
+        partition::admits(&class, partition, &inventory, accounting, scope.reservation != 0).ok()?;
+        let (start, estimate) = earliest_in(pool, &class, &scope, partition, from)?;
+        pool.has_time_in(&scope, &class, u64::from(start) * 1_000).then_some((start, estimate))
     });
     let (start, earliest) = openings.min_by_key(|(start, _)| *start).ok_or(Denial::NodeConfig)?;
     Ok(Estimate { start_ms: if start == pool.now { now_ms } else { u64::from(start) * 1_000 }, ..earliest })

@@ -149,6 +149,9 @@ impl Cluster {
     /// The nodes of a reservation with substitutes for those that its jobs cannot use. `None`: nothing can be replaced.
     pub(crate) fn with_substitutes(&self, row: &ReservationRow) -> Option<Vec<ReservedNode>> {
         let fixed = [Flag::SpecNodes, Flag::StaticAlloc, Flag::AnyNodes].iter().any(|flag| has_flag(row, *flag));
+        let asks_for_substitutes = has_flag(row, Flag::Replace) || has_flag(row, Flag::ReplaceDown);
+        let is_maintenance = has_flag(row, Flag::Maint) && self.has(Feature::MaintenanceKeepsNodes);
+        let fixed = fixed || (is_maintenance && !asks_for_substitutes);
         let serves = |part: &ReservedNode| {
             let node = self.nodes.get(part.node).filter(|node| node.is_usable());
             part.cores != 0 || node.is_some_and(|node| !has_flag(row, Flag::Replace) || node.allocations.is_empty())

@@ -45,13 +45,15 @@ impl Cluster {
 
     /// The limits that hold now.
     pub fn limit_check(&self) -> LimitCheck<'_> {
+        let mut enforce = self.settings().map(|settings| settings.enforce_accounting).unwrap_or_default();
+        enforce.qos &= self.has(Feature::LostQos);
         LimitCheck {
             accounting: &self.accounting,
             inventory: self.borrow_inventory(),
             shares: &self.account_priorities().fair_shares,
             loads: &self.loads,
             usages: &self.usages,
-            enforce: self.settings().map(|settings| settings.enforce_accounting).unwrap_or_default(),
+            enforce,
             charged_s: self.meta.usage_ms / 1_000,
             now_s: self.now_ms() / 1_000,
         }

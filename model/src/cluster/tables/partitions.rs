@@ -90,5 +90,6 @@ fn at_level(mut partition: Partition, level: u32) -> Partition {
         partition.consumes = None;
     }
     partition.shares_with_others = Feature::SharingAcrossPartitions.is_in(level);
+    partition.lists_sub_accounts = Feature::SubAccountsInLists.is_in(level);
     Partition { ignores_case: Feature::PartitionListsIgnoreCase.is_in(level), ..partition }
 }

@@ -1,6 +1,7 @@
 //! Scenarios for each guarantee, command by command.
 
 mod absent_nodes;
+mod access;
 mod accounting;
 mod adoption;
 mod age;

@@ -40,8 +40,8 @@ impl Cycle<'_> {
         let is_there =
             |it: &Turn| it.place.scope.partition == allocation.partition && it.place.scope.reservation == reservation;
         let turn = queue.turns(job.class, job.rank).into_iter().find(is_there)?;
-        (self.may_start(sluid, job) && !self.refused.contains_key(&turn.class) && !self.closed.contains(&reservation))
-            .then_some(turn)
+        let is_open = self.is_open(&turn.place.scope, &turn.queue.class);
+        (is_open && self.may_start(sluid, job) && !self.refused.contains_key(&turn.class)).then_some(turn)
     }
 
     /// Positions of the claimed nodes. `None`: the job cannot use one of them any more.

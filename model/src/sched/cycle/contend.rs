@@ -278,7 +278,7 @@ impl Skip for Contenders<'_, '_> {
             || (known.full.contains(&key) && known.contest.is_too_high(&place.scope, &place.demand))
             || known.contest.is_over_failures(queue.class.user)
             || known.at_limit.contains(&key)
-            || self.0.is_left_out(class, place)
+            || self.0.is_left_out(class, queue, place)
             || self.0.is_over_misfits(queue)
     }
 }

@@ -114,7 +114,7 @@ impl Cycle<'_> {
     fn choices<'a>(&self, scopes: &'a Scopes, components: &'a [Component]) -> Result<Vec<Vec<Choice<'a>>>, Denial> {
         let of_component = |Component { class, places }: &'a Component| {
             let choice = |place: &'a Place| -> Result<Choice<'a>, Denial> {
-                let is_open = !self.closed.contains(&place.scope.reservation);
+                let is_open = self.is_open(&place.scope, class);
                 let partition = scopes.get(&place.scope).filter(|_| is_open).ok_or(Denial::Reservation)?;
                 self.accounts.admit_class(class, partition, &self.inventory, self.now_ms)?;
                 Ok(Choice { prepared: Prepared::new(self.pool, class, &place.scope, partition)?, place, partition })

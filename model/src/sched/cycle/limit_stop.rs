@@ -4,7 +4,10 @@
 //! So it plans the start for the next end of a running job. This start does
 //! not count for `bf_job_part_count_reserve`: a job that stays at its limit must not cost the next one its planned start.
 
+use muster_dialect::state::Reason;
+
 use super::Cycle;
+use crate::policy::Denial;
 use crate::sched::class_plan::ClassPlan;
 use crate::sched::queue::Turn;
 
@@ -35,7 +38,11 @@ impl Cycle<'_> {
         let Ok(prepared) = self.prepare(turn, partition) else { return };
         let has_nodes = self.known.planned.contains(&turn.sluid) || self.known.contest.claimants.contains(&turn.sluid);
         let keeps_nothing = self.accounts.keep_nothing(&turn, self.limits.reserve_priority);
-        if has_nodes || keeps_nothing || self.is_within_limits(turn, partition).is_ok() {
+        if has_nodes || keeps_nothing {
+            return;
+        }
+        // The end of another job brings no lost QOS back.
+        if matches!(self.is_within_limits(turn, partition), Ok(()) | Err(Denial::Limit(Reason::InvalidQos))) {
             return;
         }
         let usable = &self.known.nodes_of(self.pool, &prepared.scope, partition).usable;

@@ -73,7 +73,7 @@ impl Cycle<'_> {
         self.pool.has_licenses(job)
             && self.pool.are_leaves_free(job, &Vec::from_iter(inventory.positions_in(allocation)))
             && self.pool.has_watts(job, allocation)
-            && partition::within_limits(class, partition, inventory).is_ok()
+            && partition::within_limits(class, partition, inventory, self.accounts.accounting()).is_ok()
             && (!is_reserved
                 || allocation::accepts(class, partition, inventory, allocation, &stay, &*self.pool).is_ok())
             && (!self.accounts.are_enforced() || self.accounts.exceeded(&owner, &demand, self.now_ms).is_none())

@@ -621,3 +621,71 @@ fn devices_of_several_names_are_reserved_on_the_same_nodes() {
         assert_eq!(devices, [(node, "gpu", 1), (node, "nic", 1)]);
     }
 }
+
+#[test]
+fn a_magnetic_reservation_draws_only_a_job_that_ends_within_it() {
+    let mut scene = up();
+    scene.reserve(flagged(on("r1", "n4"), &[Flag::Magnetic]));
+    let with_minimum = changed(job(ALICE, "", 50, ""), |spec| spec.timing.time_min_s = 180);
+    let jobs = [job(ALICE, "", 50, ""), with_minimum, job(ALICE, "n4", 50, ""), job(ALICE, "", 50, "r1")];
+    let jobs = jobs.map(|it| scene.submit(it));
+    scene.schedule();
+    assert_eq!(jobs.map(|it| scene.place_of(it)), ["n1", "n1", RESERVED, "n4"]);
+
+    // Its end does not end the jobs of a flexible one.
+    scene.reserve(flagged(update("r1"), &[Flag::Flex]));
+    scene.schedule();
+    assert_eq!(scene.job(jobs[2]).own_reservation(), Some("r1"));
+}
+
+#[test]
+fn a_job_that_has_waited_too_long_is_not_drawn_any_more() {
+    let mut scene = up();
+    scene.reserve(flagged(on("r1", "n4"), &[Flag::Magnetic]));
+    let first = scene.submit(changed(job(ALICE, "n4", 5, ""), |spec| spec.request.ntasks = 4));
+    let second = scene.submit(job(ALICE, "n4", 5, ""));
+    scene.schedule();
+    scene.later(6 * MINUTE_MS);
+    scene.cancel(ALICE, scene.job(first).row.job_id);
+    scene.released(first, 3);
+    scene.schedule();
+    assert_eq!(scene.place_of(second), RESERVED);
+}
+
+#[test]
+fn root_and_the_slurm_user_may_use_every_reservation() {
+    let mut scene = up();
+    scene.reserve(on("r1", "n2"));
+    let of_slurm = changed(job(BOB, "", 5, "r1"), |spec| spec.identity.user_name = "slurm".to_owned());
+    let jobs = [job(0, "", 5, "r1"), of_slurm].map(|it| scene.submit(it));
+    scene.schedule();
+    assert_eq!(jobs.map(|it| scene.place_of(it)), ["n2", "n2"]);
+    assert_eq!(scene.refusal(job(BOB, "", 5, "r1")), "Access denied to requested reservation");
+}
+
+#[test]
+fn an_update_ends_a_reservation_at_once_and_never_in_the_past() {
+    let ended_by = |change: fn(&mut PutReservation, u64)| {
+        let mut scene = up();
+        scene.reserve(on("r1", "n2"));
+        scene.later(4 * MINUTE_MS);
+        let mut put = update("r1");
+        change(&mut put, scene.now_ms);
+        scene.put(put).map(|_| scene.row("r1").end_ms == scene.cluster.now_ms())
+    };
+    assert_eq!(ended_by(|put, now_ms| put.end_ms = Some(now_ms)), Ok(true));
+    assert_eq!(ended_by(|put, now_ms| put.end_ms = Some(now_ms - 30_000)), Ok(true));
+    assert_eq!(ended_by(|put, _| put.duration_s = Some(60)), Ok(true));
+    assert_eq!(ended_by(|put, _| put.longer_s = -1_200), Ok(true));
+    assert_eq!(ended_by(|put, now_ms| put.end_ms = Some(now_ms - 100_000)), Err("Invalid time specified".to_owned()));
+}
+
+#[test]
+fn a_maintenance_keeps_a_node_that_is_down() {
+    let mut scene = up();
+    let counted = PutReservation { nodes: None, node_counts: vec![1], ..on("r1", "") };
+    scene.reserve(flagged(counted, &[Flag::Maint]));
+    scene.lose(0);
+    scene.advance();
+    assert_eq!(scene.parts("r1"), [(1, 0)]);
+}

@@ -167,20 +167,26 @@ impl Draft<'_> {
             let own = || owner.association(&self.accounting).or(self.accounting.association(&owner.account, "", ""));
             accounts.contains(owner.account.as_str()) && own().is_some_and(|it| ids.contains(&it.row.association))
         };
-        let users: BTreeSet<u32> = self.cluster.loads.owners().filter(|it| is_meant(it)).map(|it| it.uid).collect();
-        if users.is_empty() {
-            return Ok(());
-        }
+        let Some(jobs) = self.some_jobs(is_meant) else { return Ok(()) };
         let cluster = &self.cluster.meta.cluster_name;
         let line = |job: &Arc<Job>| {
             let (id, account, user) = (job.row.job_id, &job.spec().policy.account, &job.spec().identity.user_name);
             format!("\n  JobID = {id:<10} C = {cluster:<10} A = {account:<10} U = {user:<9}")
         };
+        let lines: String = jobs.into_iter().map(line).collect();
+        let error = errno::ESLURM_JOBS_RUNNING_ON_ASSOC;
+        Err(Refusal::new(error, format!("Error with request: {}{lines}", error.text())))
+    }
+
+    /// The first jobs of these owners that have not ended, as far as the budget finds them. `None`: they have no such job.
+    pub(super) fn some_jobs(&self, is_meant: impl Fn(&Owner) -> bool) -> Option<Vec<&Arc<Job>>> {
+        let users: BTreeSet<u32> = self.cluster.loads.owners().filter(|it| is_meant(it)).map(|it| it.uid).collect();
+        if users.is_empty() {
+            return None;
+        }
         let mut budget = Budget::default();
         let jobs = users.iter().flat_map(|uid| self.cluster.jobs.of_user_after(*uid, 0)).take_while(|_| budget.look());
         let jobs = jobs.filter(|job| !job.state().is_finished() && is_meant(&owner_of(job)));
-        let lines: String = jobs.take(LINES_SHOWN).map(line).collect();
-        let error = errno::ESLURM_JOBS_RUNNING_ON_ASSOC;
-        Err(Refusal::new(error, format!("Error with request: {}{lines}", error.text())))
+        Some(jobs.take(LINES_SHOWN).collect())
     }
 }

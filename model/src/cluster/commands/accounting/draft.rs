@@ -166,6 +166,11 @@ impl<'a> Draft<'a> {
         level(self.cluster, self.origin)
     }
 
+    /// For licenses and QOS.
+    pub(super) fn require_administrator(&self) -> Result<(), Refusal> {
+        if self.level() >= AdminLevel::Administrator { Ok(()) } else { Err(errno::ESLURM_ACCESS_DENIED.into()) }
+    }
+
     /// For what concerns the whole site.
     pub(super) fn require_operator(&self) -> Result<(), Refusal> {
         if self.level() >= AdminLevel::Operator { Ok(()) } else { Err(errno::ESLURM_ACCESS_DENIED.into()) }

@@ -3,7 +3,7 @@
 use muster_dialect::errno;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::change_resources::How;
-use muster_proto::durable::{AdminLevel, ChangeResources, ResourceRow};
+use muster_proto::durable::{ChangeResources, ResourceRow};
 
 use super::draft::Draft;
 use super::settings::name;
@@ -14,9 +14,7 @@ const RESOURCES_MAX: usize = 4_096;
 
 impl Draft<'_> {
     pub(super) fn change_resources(&mut self, change: &ChangeResources) -> Result<(), Refusal> {
-        if self.level() < AdminLevel::Administrator {
-            return Err(errno::ESLURM_ACCESS_DENIED.into());
-        }
+        self.require_administrator()?;
         for license in &change.licenses {
             let license = license.to_lowercase();
             let known = self.accounting.resources.get(&license).map(|row| (**row).clone());

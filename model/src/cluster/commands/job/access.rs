@@ -112,8 +112,9 @@ impl Cluster {
         }
         let inventory = self.inventory();
         let partitions = class.partitions.iter().filter_map(|name| inventory.partitions.get(name));
-        let denials: Vec<Option<Denial>> =
-            partitions.map(|partition| partition::within_limits(class, partition, &inventory).err()).collect();
+        let denials: Vec<Option<Denial>> = partitions
+            .map(|partition| partition::within_limits(class, partition, &inventory, &self.accounting).err())
+            .collect();
         let is_enough = enforce == EnforceLimits::Any && denials.iter().any(Option::is_none);
         match denials.into_iter().flatten().next().filter(|_| !is_enough) {
             Some(denial) => Err(denial.into()),

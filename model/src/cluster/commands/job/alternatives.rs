@@ -9,6 +9,7 @@ use std::sync::Arc;
 use muster_proto::durable::{Alternatives, Answer, JobField, JobSpec};
 
 use super::update_fields::Changes;
+use crate::accounting::Accounting;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::feature::Feature;
@@ -54,7 +55,9 @@ impl Cluster {
         }
         let each = self.by_priority(&list).into_iter().map(|name| self.with_qos(spec, name, partitions));
         let each: Vec<JobSpec> = each.collect::<Result<_, _>>()?;
-        let taken = each.iter().find(|it| is_admitted(it, partitions) && self.check_account_limits(it, 1, &[]).is_ok());
+        let taken = each
+            .iter()
+            .find(|it| is_admitted(it, partitions, &self.accounting) && self.check_account_limits(it, 1, &[]).is_ok());
         spec.policy.qos.clone_from(&taken.unwrap_or(&each[0]).policy.qos);
         spec.alternatives.get_or_insert_default().qos = list;
         Ok(())
@@ -104,7 +107,7 @@ impl Cluster {
         let partitions = self.choose_partitions(&mut job.spec().clone()).ok()?;
         let (tasks, counted) = (job.pending_task_count().max(1), owner_of(job).groups(&self.accounting));
         let each = self.by_priority(list).into_iter().flat_map(|name| self.with_qos(job.spec(), name, &partitions));
-        each.filter(|spec| is_admitted(spec, &partitions) && !is_at_limit(spec))
+        each.filter(|spec| is_admitted(spec, &partitions, &self.accounting) && !is_at_limit(spec))
             .find(|spec| self.check_account_limits(spec, tasks, &counted).is_ok())
     }
 
@@ -136,7 +139,7 @@ pub(super) fn forget_lists(spec: &mut JobSpec, changes: &Changes<'_>) {
     }
 }
 
-fn is_admitted(spec: &JobSpec, partitions: &[Arc<Partition>]) -> bool {
+fn is_admitted(spec: &JobSpec, partitions: &[Arc<Partition>], accounting: &Accounting) -> bool {
     let class = JobClass::of(spec);
-    partitions.iter().any(|rules| partition::admits_account(&class, rules).is_ok())
+    partitions.iter().any(|rules| partition::admits_account(&class, rules, accounting).is_ok())
 }

@@ -23,8 +23,9 @@ impl Cluster {
         let (class, all) = (JobClass::of(spec), self.reservations.in_force());
         for name in class.reservation.split(',').filter(|_| !class.reservation.is_empty()) {
             let reservation = all.get(name).ok_or(errno::ESLURM_RESERVATION_INVALID)?;
+            let is_admitted = reservation.admits(&class, &self.accounting, self.borrow_inventory());
             // A floating one never begins.
-            if !reservation.admits(&class, &self.accounting) || reservation.has(ReservationFlag::TimeFloat) {
+            if !is_admitted || reservation.has(ReservationFlag::TimeFloat) {
                 return Err(errno::ESLURM_RESERVATION_ACCESS.into());
             }
         }

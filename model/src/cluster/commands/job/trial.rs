@@ -51,7 +51,7 @@ impl Cluster {
 
     fn try_in_partition(&self, class: &JobClass, partition: &InventoryPartition) -> Option<Allocation> {
         let inventory = self.borrow_inventory();
-        partition::within_limits(class, partition, inventory).ok()?;
+        partition::within_limits(class, partition, inventory, &self.accounting).ok()?;
         let mut request = ResourceRequest::of_class(class, partition, inventory).ok()?;
         // The job waits only for a while for few switches.
         request.switches = 0;

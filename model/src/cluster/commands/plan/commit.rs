@@ -90,14 +90,14 @@ impl Cluster {
         let all = self.reservations.in_force();
         let name = Some(allocation.reservation.as_str()).filter(|name| !name.is_empty());
         let choice = all
-            .choices(class, &self.accounting)
+            .choices(class, &self.accounting, &inventory)
             .into_iter()
             .find(|choice| choice.map(|it| it.row.name.as_str()) == name);
         let reservation = choice.ok_or(Denial::Reservation)?.map(|reservation| &**reservation);
         if reservation.is_some_and(|it| !it.is_open(self.now_ms())) {
             return Err(Denial::Reservation);
         }
-        partition::admits(class, partition, &inventory, reservation.is_some())?;
+        partition::admits(class, partition, &inventory, &self.accounting, reservation.is_some())?;
         let stay = Stay::new(reservation, self.now_ms(), partition::time_limit_s(class, &partition.rules));
         let asked = inventory.needed_licenses(&class.request.licenses).ok_or(Denial::License)?;
         let free = open_licenses(all, self.licenses_free(), &stay, |it| self.licenses_used_in(&it.row.name));

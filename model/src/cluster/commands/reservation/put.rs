@@ -8,6 +8,7 @@ use muster_proto::durable::{
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::commands::reservation::names::Names;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::policy::partition::UNLIMITED_S;
@@ -19,6 +20,8 @@ use crate::resources::licenses::{FreeLicenses, parse};
 const RESERVATIONS_MAX: usize = 4_096;
 /// A start may be so long ago, ms. Slurm 22.05.8 accepts five minutes and refuses fifteen.
 const PAST_MS_MAX: u64 = 600_000;
+/// A new `EndTime` may be so long ago, ms. Slurm 26.05 accepts 30 seconds and refuses 100.
+const END_PAST_MS_MAX: u64 = 60_000;
 
 impl Cluster {
     pub(crate) fn put_reservation(&mut self, origin: &Origin, command: &PutReservation) -> CommandResult {
@@ -107,11 +110,18 @@ impl Cluster {
             None if floats => 0,
             None => row.start_ms.saturating_add(row.length_ms),
         };
-        if row.length_ms == 0 || window(row, now).end <= now {
-            Err(errno::ESLURM_INVALID_TIME_VALUE.into())
-        } else {
-            Ok(())
+        if row.length_ms != 0 && window(row, now).end > now {
+            return Ok(());
         }
+        let is_recent = command.end_ms.is_none_or(|end_ms| end_ms.saturating_add(END_PAST_MS_MAX) >= now);
+        let has_begun = !command.create && command.start_ms.is_none() && !floats && row.start_ms < now;
+        let shortens = command.end_ms.is_some() || length_ms.is_some() || command.longer_s < 0;
+        if !(shortens && is_recent && has_begun && self.has(Feature::ReservationEndsNow)) {
+            return Err(errno::ESLURM_INVALID_TIME_VALUE.into());
+        }
+        // The time that has passed stays reserved, because it may be charged already.
+        (row.end_ms, row.length_ms) = (now, now - row.start_ms);
+        Ok(())
     }
 
     /// With accounting, names of accounts are in small letters. Accounts must exist, and users must have one, if that is

@@ -127,6 +127,7 @@ impl Cluster {
             Feature::Topologies,
             Feature::NodeSetsInLists,
             Feature::PartitionSelect,
+            Feature::SubAccountsInLists,
         ];
         if of_partitions.iter().any(|feature| !feature.is_in(now) && feature.is_in(level)) {
             self.rebuild_partitions();

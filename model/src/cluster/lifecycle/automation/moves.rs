@@ -89,7 +89,7 @@ impl Cluster {
         let attempt = job.newest_attempt().ok_or(Denial::Partition)?;
         let allocation = attempt.allocation.as_ref().ok_or(Denial::Partition)?;
         let partition = inventory.partitions.get(&allocation.partition).ok_or(Denial::Partition)?;
-        partition::admits(&class, partition, inventory, !allocation.reservation.is_empty())?;
+        partition::admits(&class, partition, inventory, &self.accounting, !allocation.reservation.is_empty())?;
 
         let Some((owner, load)) = self.counted(job) else { return Ok(()) };
         let demand = if attempt.asked_size.is_some() {
