@@ -100,6 +100,12 @@ fn a_node_is_not_lost_early_at_the_end_of_a_shared_outage() {
     once(4_056_652_773, &["--outages"]);
 }
 
+/// With this seed, two of three lost nodes return just before the fence of the third one is due.
+#[test]
+fn the_last_node_of_a_storm_is_not_fenced_as_it_returns() {
+    once(1_771_203_402, &["--story", "a-network-fault"]);
+}
+
 #[test]
 fn a_thousand_nodes_return_without_log_entries_and_none_is_lost_in_a_storm() {
     let said = once(first_seed(), &["--crowd", "--nodes", "1000"]);

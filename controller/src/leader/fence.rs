@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 use super::fence_call::{power_off, power_on};
-use super::late_nodes::late_nodes;
+use super::late_nodes::{RecentlyLost, late_nodes};
 use super::term::Term;
 
 /// Calls in progress at once. Further ones wait.
@@ -34,16 +34,23 @@ struct Calls {
     busy: BTreeSet<u64>,
     /// When the last call of each open operation began.
     began: BTreeMap<u64, Instant>,
+    lost: RecentlyLost,
 }
 
 pub(super) async fn run(term: Term) {
-    let mut calls =
-        Calls { leading_since: Instant::now(), tasks: JoinSet::new(), busy: BTreeSet::new(), began: BTreeMap::new() };
+    let mut calls = Calls {
+        leading_since: Instant::now(),
+        tasks: JoinSet::new(),
+        busy: BTreeSet::new(),
+        began: BTreeMap::new(),
+        lost: RecentlyLost::default(),
+    };
     loop {
         let now_ms = term.member.now_ms();
         let newest = next_fence(&term);
         term.member.local.read(|cluster| {
             calls.began.retain(|fence, _| cluster.fences.get(*fence).is_some_and(|row| row.ended_ms == 0));
+            calls.lost.look(cluster, now_ms);
         });
         for duty in term.member.local.read(|cluster| cluster.fence_duties(now_ms, TOGETHER_MAX)) {
             take(&term, duty, &mut calls).await;
@@ -81,6 +88,8 @@ async fn take(term: &Term, duty: FenceDuty, calls: &mut Calls) {
                 propose(term, command::Body::CloseFence(CloseFence { fence, ..CloseFence::default() })).await;
             }
         }
+        // The storm guard of apply does not see a storm whose first nodes have returned before this fence was due.
+        FenceDuty::Call { fence, .. } if calls.lost.is_storm_ending && is_new_and_automatic(term, fence) => {}
         FenceDuty::Call { fence, call } => {
             if has_room && has_deadline_passed(term, calls.leading_since, fence) && calls.busy.insert(fence) {
                 let (term, began) = (term.clone(), Instant::now());
@@ -103,6 +112,12 @@ async fn take(term: &Term, duty: FenceDuty, calls: &mut Calls) {
             }
         }
     }
+}
+
+fn is_new_and_automatic(term: &Term, fence: u64) -> bool {
+    term.member
+        .local
+        .read(|cluster| cluster.fences.get(fence).is_some_and(|row| row.started_ms == 0 && !row.by_operator))
 }
 
 /// Without a pause, a leader whose proposals fail would try the same again and again, until it knows that it is none.

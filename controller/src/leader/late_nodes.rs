@@ -29,6 +29,25 @@ impl RecentlySilent {
     }
 }
 
+/// The nodes that were lost in the last moments, with the time when each was last seen so.
+#[derive(Default)]
+pub(super) struct RecentlyLost {
+    seen_at: BTreeMap<u32, Instant>,
+    /// Whether more than `MaxFences` were lost, and some of them have just returned. The others may follow.
+    pub(super) is_storm_ending: bool,
+}
+
+impl RecentlyLost {
+    pub(super) fn look(&mut self, cluster: &Cluster, now_ms: u64) {
+        let is_lost = |node: &Node| node.row.not_responding && cluster.expects_heartbeats(node, now_ms);
+        let lost: Vec<u32> = cluster.nodes.iter().filter(|node| is_lost(node)).map(|node| node.index()).collect();
+        self.seen_at.retain(|_, at| at.elapsed() < RECENT_SILENCE);
+        self.seen_at.extend(lost.iter().map(|index| (*index, Instant::now())));
+        let max_fences = cluster.fence_conf().map_or(0, |conf| conf.max_fences as usize);
+        self.is_storm_ending = self.seen_at.len() > max_fences.max(lost.len());
+    }
+}
+
 /// The silence with which a node has missed a heartbeat. `None`: there is no configuration.
 pub(super) fn late_after(term: &Term, cluster: &Cluster) -> Option<Duration> {
     let beat_ms = heartbeat_ms(term.controller.settings.timers.heartbeat, &cluster.config()?.conf);
