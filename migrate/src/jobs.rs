@@ -84,6 +84,7 @@ fn job_spec(old: old::JobSpec) -> JobSpec {
         },
         request: request(asked, old.spread),
         policy: Policy {
+            granted: None,
             account: old.account,
             qos: old.qos,
             partitions: old.partitions,

@@ -69,6 +69,7 @@ pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> Strin
             let lines: String = jobs.as_chunks().0.iter().map(line).collect();
             format!("Error with request: Job(s) active, cancel job(s) before remove{lines}")
         }
+        (RefusalCode::JobShutOut, [id]) => format!("Reservation update rejected because of JobId={id}"),
         // A newer controller can send a code that this program does not know.
         (_, values) => format!("refusal {} ({})", coded.code, values.join(", ")),
     }

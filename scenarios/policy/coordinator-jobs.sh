@@ -1,5 +1,5 @@
 #!/bin/bash
-# A coordinator holds, requeues and cancels the jobs below the account, and no others.
+# A coordinator suspends, holds, requeues and cancels the jobs below the account, and no others.
 # scontrol(1), scancel(1): AUTHORIZATION
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site qos
@@ -14,6 +14,12 @@ outside=$JOB
 submit bob -A pb
 await_state $JOB RUNNING
 
+must as alice scontrol suspend $JOB
+await_state $JOB SUSPENDED
+must as alice scontrol resume $JOB
+await_state $JOB RUNNING
+run as alice scontrol suspend $outside
+expect_part "Access/permission denied" "$OUT$ERR"
 must as alice scontrol requeuehold $JOB
 await_state $JOB PENDING
 run as alice scontrol update job $JOB stdout=/tmp/other

@@ -62,8 +62,8 @@ must_api "$ROOT_TOKEN" POST qos?name=high '{"qos": [{"name": "high", "priority":
 # A coordinator does not see other users, and still changes their associations. The right follows a new name.
 manage add coordinator account=sub names=bob
 manage modify user bob set newname=carol
-must as carol sacctmgr -i modify user alice set maxjobs=2
-expect "lab| sub|2" "$(listed assoc user=alice format=account,maxjobs)"
+must as carol sacctmgr -i modify user alice set maxjobs=0
+expect "lab| sub|0" "$(listed assoc user=alice format=account,maxjobs)"
 
 # A change names the accounts that inherit it.
 must sacctmgr -i modify account top set maxjobs=3

@@ -13,9 +13,9 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    buffers, calls, crontabs, dispatch, feed, fence, give_way, hangs, idle_gpus, inactive, job_log, key_samples,
-    liveness, membership, moves, old_history, outbox, ports, readings, reservation_programs, retention, schedule,
-    silence, standby, state_check, summon, time, timers, work,
+    buffers, calls, crontabs, dispatch, feed, fence, follow_limits, give_way, hangs, idle_gpus, inactive, job_log,
+    key_samples, liveness, membership, moves, old_history, outbox, ports, readings, reservation_programs, retention,
+    schedule, silence, standby, state_check, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -122,6 +122,7 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(outbox::run(term.clone()).boxed());
     duties.spawn(feed::run(term.clone()).boxed());
     duties.spawn(timers::run(term.clone()).boxed());
+    duties.spawn(follow_limits::run(term.clone()).boxed());
     duties.spawn(crontabs::run(term.clone()).boxed());
     duties.spawn(readings::run(term.clone()).boxed());
     duties.spawn(calls::run(term.clone()).boxed());

@@ -18,6 +18,7 @@ mod duties;
 mod feed;
 mod fence;
 mod fence_call;
+mod follow_limits;
 mod give_way;
 mod hand_config;
 mod hand_over_backoff;

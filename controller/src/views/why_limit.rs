@@ -9,6 +9,10 @@ use super::why::counted;
 use crate::request::Visibility;
 
 pub(super) fn limit_text(exceeded: &Exceeded, accounting: &Accounting, usage: &Visibility) -> String {
+    if exceeded.reason == Reason::InvalidAccount {
+        let advice = "Give the job another account with \"scontrol update\".";
+        return format!("The job's user is not a member of its account ({}). {advice}", exceeded.reason);
+    }
     let who = group_name(exceeded.group, accounting);
     if exceeded.present != 0 && !shows_use(exceeded.group, accounting, usage) {
         return format!("{who} has reached a limit ({}).", exceeded.reason);

@@ -35,6 +35,21 @@ pub enum Group {
     QosAccount(u32, u32),
 }
 
+impl Accounting {
+    /// The QOS of a job and that of its partition. The first one decides where both have a setting.
+    pub(crate) fn qos_in_force<'a>(
+        &'a self,
+        qos: &str,
+        partition: &str,
+    ) -> impl Iterator<Item = &'a Arc<Qos>> + use<'a> {
+        let partition = self.partition_qos.get(partition).and_then(|name| self.qos.get(name));
+        let own = self.qos.get(qos);
+        let own_first = own.is_some_and(|qos| qos.has(QosFlag::OverPartQOS));
+        let (first, second) = if own_first { (own, partition) } else { (partition, own) };
+        first.into_iter().chain(second.filter(|qos| first.is_none_or(|first| !Arc::ptr_eq(first, qos))))
+    }
+}
+
 impl Owner {
     /// Of the jobs of a class, in one of its partitions.
     pub fn of(class: &JobClass, partition: &str) -> Self {
@@ -49,11 +64,7 @@ impl Owner {
 
     /// The QOS whose limits hold, the first one first.
     pub fn qos<'a>(&self, accounting: &'a Accounting) -> impl Iterator<Item = &'a Arc<Qos>> + use<'a> {
-        let partition = accounting.partition_qos.get(&self.partition).and_then(|name| accounting.qos.get(name));
-        let own = accounting.qos.get(&self.qos);
-        let own_first = own.is_some_and(|qos| qos.has(QosFlag::OverPartQOS));
-        let (first, second) = if own_first { (own, partition) } else { (partition, own) };
-        first.into_iter().chain(second.filter(|qos| first.is_none_or(|first| !Arc::ptr_eq(first, qos))))
+        accounting.qos_in_force(&self.qos, &self.partition)
     }
 
     /// The association of its jobs.

@@ -18,10 +18,12 @@ impl Accounting {
         self.resources.iter().filter_map(|(name, row)| Some((name.clone(), share(row)?))).collect()
     }
 
-    /// How much of the cluster's part others use, by the last report. `used`: what the cluster's jobs have.
+    /// How much of the cluster's part others use, by the last report. `used`: what the cluster's jobs have. It
+    /// counts for a report from before level 14.
     pub fn license_deficits(&self, used: &Licenses) -> Licenses {
         let deficit = |(name, row): (&String, &Arc<ResourceRow>)| {
-            let of_others = u64::from(row.last_consumed).saturating_sub(used.get(name).copied().unwrap_or(0));
+            let own = row.used_at_report.or_else(|| used.get(name).copied()).unwrap_or(0);
+            let of_others = u64::from(row.last_consumed).saturating_sub(own);
             let for_others = u64::from(row.count).saturating_sub(share(row)?);
             Some((name.clone(), of_others.saturating_sub(for_others)))
         };

@@ -19,7 +19,7 @@ impl Cluster {
     pub fn account_state(&self) -> AccountState {
         let (priorities, preemption) = (self.priorities(), self.preempt_rules().settings);
         let enforce = self.limit_check().enforce;
-        AccountState { priorities, preemption, enforces_limits: enforce.limits || enforce.qos }
+        AccountState { priorities, preemption, enforces_limits: enforce.limits || enforce.associations || enforce.qos }
     }
 }
 
@@ -43,6 +43,8 @@ impl AccountState {
     pub fn preempt_eligible_ms(&self, job: &Job) -> Option<u64> {
         let attempt = job.live_attempt().filter(|attempt| attempt.start_ms != 0 && attempt.end_ms == 0)?;
         let rules = PreemptRules { settings: self.preemption, accounting: &self.priorities.accounts.accounting };
-        self.preemption.is_on().then(|| rules.eligible_ms(&job.spec().policy.qos, attempt.start_ms))
+        self.preemption
+            .is_on()
+            .then(|| rules.eligible_ms(&job.spec().policy.qos, &job.row.last_partition, attempt.start_ms))
     }
 }

@@ -216,6 +216,7 @@ impl Cluster {
             Body::CancelFence(command) => outcome_of(self.cancel_fence(origin, command)),
             Body::ChangeAccounting(command) => outcome_of(self.change_accounting(origin, command)),
             Body::ChooseAlternatives(command) => outcome_of(self.choose_alternatives(&command.sluids)),
+            Body::FollowLimits(command) => outcome_of(self.follow_limits(&command.sluids)),
             Body::ResumeNodes(_) => outcome_of(self.resume_due_nodes()),
             Body::CreateNodes(command) => outcome_of(self.create_nodes(origin, command)),
             Body::DeleteNodes(command) => outcome_of(self.delete_nodes(origin, command)),

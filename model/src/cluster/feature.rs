@@ -212,12 +212,22 @@ features! {
     SilentRuns = 14, "A run ends at most `SlurmdTimeout` after the last heartbeat of its silent node, and no budget ends it meanwhile.";
     EndsAtLimit = 14, "A run that its time limit ends is TIMEOUT and ends at that limit, whoever notices it first.";
     UnconfirmedRuns = 14, "After a restore, a run has a lost result if it fails with a node before all its nodes have reported.";
-    SubAccountsInLists = 14, "`AllowAccounts` and `DenyAccounts` include the accounts below the named ones.";
-    LostQos = 14, "Where QOS are enforced, a job waits while its association lacks its QOS. A QOS with jobs cannot be deleted.";
-    QosByAdministrators = 14, "Only administrators add, change and delete a QOS.";
+    SubAccountsInLists = 14, "`AllowAccounts` and `DenyAccounts` include the accounts below the named ones. Beside an `Allow` list, a `Deny` list does not count.";
+    LostQos = 14, "A job waits while it lacks its association, or that lacks its QOS, as far as these are enforced. A QOS with jobs cannot be deleted.";
+    QosByAdministrators = 14, "Only administrators add, change and delete a QOS. Operators may change a license of a server.";
     RootInReservations = 14, "Root and `SlurmUser` may use every reservation.";
     ReservationEndsNow = 14, "An update can end a reservation that has begun at once.";
     MaintenanceKeepsNodes = 14, "A reservation with `MAINT` keeps a node that is drained or down.";
+    ReservationKeepsOwners = 14, "An update of a reservation is refused if it shuts out the owner of one of its jobs.";
+    RequiredReservations = 14, "A partition with `ReqResv` refuses a job that names no reservation.";
+    FollowedLimits = 14, "A waiting job follows the flags of its QOS, and without a time limit of its own also `MaxWall` and `MaxTime`.";
+    GrantedValues = 14, "A time limit, size or QOS that an operator gives a job holds against the limits for one job.";
+    CoordinatorsSuspend = 14, "A coordinator can suspend and resume the jobs of the managed accounts.";
+    RelativeMinutes = 14, "The flag `Relative` also scales limits of minutes, and at most to 100 %. No job may name such a QOS of a partition.";
+    BoundCoordinators = 14, "A coordinator raises no limit, and gives only the QOS that the managed accounts have.";
+    ReportedDeficits = 14, "What others use of a server's license changes only with a report of that server, or with its count.";
+    PreemptedAtLimit = 14, "A job that reaches its time limit within its `GraceTime` is preempted.";
+    PreemptionExemptions = 14, "`PreemptExemptTime` of a partition's QOS, `--exclusive=user` and a higher `PriorityTier` protect from preemption.";
 }
 
 impl Feature {

@@ -50,6 +50,7 @@ pub use commands::history::history_version;
 pub use commands::job::cancel::TARGETS_MAX;
 pub use commands::job::cancel_by_ids::CancelPlan;
 pub use commands::job::filtered::{job_needs_privilege, update_needs_privilege};
+pub use commands::job::follow_limits::{LimitSources, OutdatedJobs};
 pub use commands::job::selection::conditions_of;
 pub use commands::node::health::{PLUGIN_FAILED, PORT_UNREACHABLE, REFUSED};
 pub use commands::node::proof::{Leases, Provable, Unvouched};

@@ -67,6 +67,7 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         Body::EditHistory(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Retention.level()),
         Body::SetTimeBack(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::TimeSetBack.level()),
         Body::ChooseAlternatives(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Alternatives.level()),
+        Body::FollowLimits(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::FollowedLimits.level()),
         Body::ResumeNodes(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::ResumeAfter.level()),
         Body::UpdatePowerExclusions(_) => {
             (CommandSource::Client, AdminLevel::Administrator, Feature::PowerExclusions.level())

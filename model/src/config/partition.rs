@@ -56,7 +56,7 @@ pub struct Partition {
     pub deny_qos: Vec<String>,
     /// Whether these four lists name an account or a QOS in any case.
     pub ignores_case: bool,
-    /// Whether an account in these lists stands for the accounts below it too.
+    /// Whether an account in these lists stands for the accounts below it too. An `Allow` list then overrules a `Deny` list.
     pub lists_sub_accounts: bool,
     /// `QOS`: its limits hold in this partition; empty: none.
     pub qos: String,

@@ -225,6 +225,8 @@ pub struct Inventory {
     pub(crate) is_dragonfly: bool,
     /// A request for 0 of a license is no request, so its name need not exist.
     pub(crate) ignores_zero_licenses: bool,
+    /// Whether the flag `Relative` of a QOS also scales its limits of minutes, and ends at 100 %.
+    pub(crate) scales_minutes: bool,
     /// The user who may use every reservation, as root may. `None`: neither of them may.
     pub(crate) slurm_user: Option<String>,
     /// What jobs may wait for although the cluster lacks it.
@@ -288,6 +290,7 @@ impl Inventory {
             are_trees_optional: false,
             is_dragonfly: false,
             ignores_zero_licenses: false,
+            scales_minutes: false,
             slurm_user: None,
             awaited: Awaited::default(),
             helpers: None,

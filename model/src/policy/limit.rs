@@ -4,7 +4,7 @@ use muster_dialect::conf::AccountingEnforce;
 use muster_dialect::qos::QosFlag;
 use muster_dialect::state::Reason;
 use muster_dialect::tres::TresName;
-use muster_proto::durable::{Allocation, LimitKind as Kind};
+use muster_proto::durable::{Allocation, Granted, LimitKind as Kind};
 
 use crate::accounting::{Accounting, FairShares, Group, JobLoad, Loads, ONE, Owner, Usages, scaled};
 use crate::inventory::{Inventory, InventoryPartition};
@@ -34,6 +34,8 @@ pub struct Demand {
     pub of_whole_nodes: Option<Tres>,
     /// The same with the most nodes of its range, and with the CPUs of its GPUs.
     pub of_most_nodes: Option<Tres>,
+    /// What an operator has given it.
+    pub granted: Granted,
 }
 
 impl Demand {
@@ -58,6 +60,7 @@ impl Demand {
             may_be_more: false,
             of_whole_nodes: None,
             of_most_nodes: None,
+            granted: class.granted,
         }
     }
 
@@ -144,7 +147,7 @@ impl Demand {
         allocation.nodes.iter().for_each(|part| on_node.raise_to(&Tres::from(part)));
         let nodes = Some(allocation.nodes.iter().map(|part| part.node).collect());
         let time_limit_s = time_limit_s(class, &partition.rules).into();
-        Self { tres, on_node, nodes, time_limit_s, may_be_more: false, of_whole_nodes: None, of_most_nodes: None }
+        Self { tres, on_node, nodes, time_limit_s, granted: class.granted, ..Self::default() }
     }
 }
 
@@ -226,7 +229,7 @@ impl<'a> LimitCheck<'a> {
     /// The first limit because of which the job may not start now.
     pub fn exceeded(&self, owner: &Owner, job: &Demand) -> Option<Exceeded> {
         let limits = self.in_force(owner, QOS_STEPS, ASSOCIATION_STEPS);
-        self.lost_qos(owner)
+        self.lost_access(owner, job.granted)
             .or_else(|| self.below_threshold(owner))
             .or_else(|| self.first_exceeded(&limits, owner, job))
     }
@@ -256,21 +259,19 @@ impl<'a> LimitCheck<'a> {
         limits.iter().find_map(|limit| self.check(charged.as_ref().unwrap_or(job), limit))
     }
 
-    /// Where QOS are enforced, jobs wait while their association does not have their QOS.
-    fn lost_qos(&self, owner: &Owner) -> Option<Exceeded> {
-        if !self.enforce.qos || owner.qos.is_empty() {
+    /// Jobs wait while they have no association, or that does not have their QOS, as far as these are enforced.
+    fn lost_access(&self, owner: &Owner, granted: Granted) -> Option<Exceeded> {
+        if !self.enforce.associations && !self.enforce.qos {
             return None;
         }
-        let association = owner.association(self.accounting)?;
-        (!self.accounting.allows_qos(association, &owner.qos)).then_some(Exceeded {
-            reason: Reason::InvalidQos,
-            group: Group::Association(association.row.association),
-            resource: None,
-            limit: 0,
-            present: 0,
-            with_job: 0,
-            is_time: false,
-        })
+        let lacks_qos = |own| self.enforce.qos && !owner.qos.is_empty() && !self.accounting.allows_qos(own, &owner.qos);
+        let (reason, id) = match owner.association(self.accounting) {
+            None if self.enforce.associations => (Reason::InvalidAccount, 0),
+            Some(own) if !granted.qos && lacks_qos(own) => (Reason::InvalidQos, own.row.association),
+            _ => return None,
+        };
+        let group = Group::Association(id);
+        Some(Exceeded { reason, group, resource: None, limit: 0, present: 0, with_job: 0, is_time: false })
     }
 
     /// `EnforceUsageThreshold`: jobs wait while the fair share of their association is below `UsageThreshold`.
@@ -301,6 +302,9 @@ impl<'a> LimitCheck<'a> {
             Some(name) => self.measure_resource(job, kind, name, group),
         };
         let is_over = match kind {
+            Kind::MaxWallPerJob if job.granted.time => false,
+            Kind::MaxTresPerJob | Kind::MaxTresPerNode if job.granted.size => false,
+            Kind::MaxTresMinsPerJob if job.granted.time || job.granted.size => false,
             Kind::MinTresPerJob => with_job < limit && !job.may_be_more,
             // A group that has used up its GPUs may still run jobs without any.
             _ => with_job > limit && name.is_none_or(|name| job.tres.amount(name) != 0),

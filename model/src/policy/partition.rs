@@ -67,14 +67,22 @@ pub fn admits_groups(groups: &[String], rules: &Partition) -> bool {
 /// Whether the account and the QOS may use the partition. Without accounting, jobs have no QOS.
 pub fn admits_account(class: &JobClass, rules: &Partition, accounting: &Accounting) -> Result<(), Denial> {
     let has_account = |list: &[String]| lists_account(rules, list, &class.account, accounting);
-    if !rules.allow_accounts.as_deref().is_none_or(has_account) || has_account(&rules.deny_accounts) {
+    if !passes(rules, rules.allow_accounts.as_deref(), &rules.deny_accounts, has_account) {
         return Err(Denial::Account);
     }
     let has_qos = |list: &[String]| rules.lists(list, &class.qos);
-    if !class.qos.is_empty() && (!rules.allow_qos.as_deref().is_none_or(has_qos) || has_qos(&rules.deny_qos)) {
+    if !class.qos.is_empty() && !passes(rules, rules.allow_qos.as_deref(), &rules.deny_qos, has_qos) {
         return Err(Denial::Qos);
     }
     Ok(())
+}
+
+/// slurm.conf(5): beside a list of those that are allowed, the list of those that are denied does not count.
+fn passes(rules: &Partition, allowed: Option<&[String]>, denied: &[String], is_in: impl Fn(&[String]) -> bool) -> bool {
+    match allowed {
+        Some(allowed) => is_in(allowed) && (rules.lists_sub_accounts || !is_in(denied)),
+        None => !is_in(denied),
+    }
 }
 
 /// slurm.conf(5): an account in one of the partition's lists stands for the accounts below it too.
@@ -112,7 +120,7 @@ pub fn within_limits(
     inventory: &Inventory,
     accounting: &Accounting,
 ) -> Result<(), Denial> {
-    let max_time_s = partition.rules.max_time_s.filter(|_| !class.request.any_time_limit);
+    let max_time_s = partition.rules.max_time_s.filter(|_| !class.request.any_time_limit && !class.granted.time);
     if max_time_s.is_some_and(|max| class.time_limit_s.is_some_and(|limit| limit > max)) {
         return Err(Denial::TimeLimit);
     }

@@ -40,9 +40,15 @@ impl PreemptRules<'_> {
         let is_too_low = || !is_higher && (site.priority || self.words(waiting).priority);
         match own.mode.or(site.mode).unwrap_or_default() {
             _ if !may || is_exempt() || is_too_low() => PreemptMode::Off,
+            PreemptMode::Suspend if self.is_above(running, waiting) => PreemptMode::Off,
             PreemptMode::Suspend if running.is_external => PreemptMode::Cancel,
             mode => mode,
         }
+    }
+
+    /// No QOS lets a job suspend one of a higher `PriorityTier`.
+    fn is_above(&self, running: Party<'_>, waiting: Party<'_>) -> bool {
+        self.settings.has_exemptions && running.partition.priority_tier > waiting.partition.priority_tier
     }
 
     /// Whether the priority of the waiting job decides which jobs it may preempt.
@@ -82,15 +88,11 @@ impl PreemptRules<'_> {
         self.accounting.qos.get(qos).and_then(|qos| PreemptWords::parse(&qos.row.preempt_mode)).unwrap_or_default()
     }
 
-    /// From when on a job that started at `start_ms` may be ended for another one, ms. It may be suspended at any time.
-    pub fn eligible_ms(&self, qos: &str, start_ms: u64) -> u64 {
-        start_ms + u64::from(self.exempt_s(qos)) * 1_000
-    }
-
-    /// How long a job runs at least, seconds.
-    fn exempt_s(&self, qos: &str) -> u32 {
-        let own = self.accounting.qos.get(qos).and_then(|qos| qos.row.preempt_exempt_s);
-        own.unwrap_or(self.settings.exempt_s)
+    /// From when on a job of this QOS and partition that started at `start_ms` may be preempted, ms.
+    pub fn eligible_ms(&self, qos: &str, partition: &str, start_ms: u64) -> u64 {
+        let partition = if self.settings.has_exemptions { partition } else { "" };
+        let own = self.accounting.qos_in_force(qos, partition).find_map(|qos| qos.row.preempt_exempt_s);
+        start_ms + u64::from(own.unwrap_or(self.settings.exempt_s)) * 1_000
     }
 
     /// Time between the warning and the end, seconds.

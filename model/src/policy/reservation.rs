@@ -78,8 +78,20 @@ impl Reservation {
 
     /// Whether jobs of this class may use it. Those of root and `SlurmUser` always may.
     pub fn admits(&self, class: &JobClass, accounting: &Accounting, inventory: &Inventory) -> bool {
-        let is_administrator = |slurm_user: &String| class.user == 0 || class.user_name == *slurm_user;
-        inventory.slurm_user.as_ref().is_some_and(is_administrator) || self.lists(class, accounting)
+        is_of_administrator(class, inventory) || self.lists(class, accounting)
+    }
+
+    /// Whether the owner of such jobs may use it now, and could not after this change.
+    pub(crate) fn shuts_out(
+        &self,
+        after: &Self,
+        class: &JobClass,
+        accounting: &Accounting,
+        inventory: &Inventory,
+    ) -> bool {
+        !is_of_administrator(class, inventory)
+            && self.admits_owner(class, accounting)
+            && !after.admits_owner(class, accounting)
     }
 
     /// Whether a job that starts at `now_ms` has the time for it. The end of a reservation ends its jobs, so a magnetic one
@@ -117,9 +129,21 @@ impl Reservation {
 
     /// Whether it keeps its part of a node from jobs of `other`, which has the node too; `None`: from all others.
     pub fn keeps_out(&self, other: Option<&Self>) -> bool {
-        let is_maintenance = |it: &Self| it.has(ReservationFlag::Maint);
-        other.is_none_or(|other| other.row.id != self.row.id && is_maintenance(self) && !is_maintenance(other))
+        other.is_none_or(|other| self.rank() > other.rank())
     }
+
+    /// Of two that have the same node, the higher one gets it. Equal ones share it.
+    fn rank(&self) -> u8 {
+        match () {
+            () if self.has(ReservationFlag::Maint) => 2,
+            () if self.has(ReservationFlag::Overlap) => 1,
+            () => 0,
+        }
+    }
+}
+
+fn is_of_administrator(class: &JobClass, inventory: &Inventory) -> bool {
+    inventory.slurm_user.as_ref().is_some_and(|slurm_user| class.user == 0 || class.user_name == *slurm_user)
 }
 
 /// Whether a reservation names users, groups or accounts.

@@ -1,5 +1,7 @@
 //! What a job may take beside reservations: of the cores and devices of a node, and of licenses.
 
+use muster_proto::durable::ReservationFlag;
+
 use crate::policy::reservation::{Reservation, Reservations};
 use crate::resources::licenses::{FreeLicenses, Licenses};
 use crate::resources::{GresKind, NodeFree};
@@ -16,6 +18,8 @@ pub struct Stay<'a> {
     pub now_ms: u64,
     /// Its end at the latest.
     until_ms: u64,
+    /// Whether a reservation with `OVERLAP` keeps it out of the nodes of its own one.
+    yields_to_overlap: bool,
 }
 
 impl<'a> Stay<'a> {
@@ -24,7 +28,19 @@ impl<'a> Stay<'a> {
         let limit_ms = now_ms.saturating_add(u64::from(time_limit_s) * 1_000);
         let confining = reservation.filter(|it| it.confines());
         let until_ms = confining.map_or(limit_ms, |it| it.window(now_ms).end.min(limit_ms));
-        Self { reservation, now_ms, until_ms: until_ms.saturating_sub(COMMIT_DELAY_MS).max(now_ms + 1) }
+        let until_ms = until_ms.saturating_sub(COMMIT_DELAY_MS).max(now_ms + 1);
+        Self { reservation, now_ms, until_ms, yields_to_overlap: true }
+    }
+
+    /// The same for apply. Only the scheduler minds `OVERLAP`, so that this rule needs no feature level.
+    pub(crate) fn in_apply(self) -> Self {
+        Self { yields_to_overlap: false, ..self }
+    }
+
+    /// `own`: the job's reservation, if that has the node too.
+    fn yields_to(&self, other: &Reservation, own: Option<&Reservation>) -> bool {
+        let counts = self.yields_to_overlap || own.is_none() || other.has(ReservationFlag::Maint);
+        counts && other.keeps_out(own) && self.meets(other)
     }
 
     /// Whether the job would still run when the other reservation holds.
@@ -74,7 +90,7 @@ fn open_part(
         let left = if reserved == u32::MAX { reserved } else { reserved.saturating_sub(used) };
         if confining.is_some_and(|own| own.row.id == other.row.id) {
             most = left;
-        } else if other.keeps_out(own) && stay.meets(other) {
+        } else if stay.yields_to(other, own) {
             open = open.saturating_sub(left);
         }
     }
@@ -108,7 +124,7 @@ pub fn unused(reservation: &Reservation, used: &Licenses) -> Licenses {
 mod tests {
     use std::sync::Arc;
 
-    use muster_proto::durable::{ReservationFlag, ReservationRow, ReservedNode};
+    use muster_proto::durable::{ReservationRow, ReservedNode};
 
     use super::*;
     use crate::policy::reservation::tests::reservation;
@@ -134,11 +150,15 @@ mod tests {
     }
 
     #[test]
-    fn maintenance_keeps_out_the_jobs_of_other_reservations() {
+    fn maintenance_and_overlap_keep_out_the_jobs_of_other_reservations() {
         let (first, overlap) = (reservation(1, 0, &[]), reservation(2, 0, &[ReservationFlag::Overlap]));
         let maintenance = reservation(3, 0, &[ReservationFlag::Maint]);
         let open = |list: &[&Reservation], own| open_cores(&all(list), 1, 8, &Stay::new(Some(own), 100_000, 60), |_| 0);
-        assert_eq!(open(&[&first, &overlap], &first), 8);
+        assert_eq!(open(&[&first, &overlap], &first), 0);
+        assert_eq!(open(&[&first, &overlap], &overlap), 8);
+        assert_eq!(open(&[&overlap, &maintenance], &overlap), 0);
+        let in_apply = Stay::new(Some(&first), 100_000, 60).in_apply();
+        assert_eq!(open_cores(&all(&[&first, &overlap]), 1, 8, &in_apply, |_| 0), 8);
         assert_eq!(open(&[&first, &maintenance], &first), 0);
         assert_eq!(open(&[&first, &maintenance], &maintenance), 8);
     }

@@ -1,6 +1,6 @@
 //! Jobs with the same request form a class. All of them fit on a node or none does, so the scheduler plans for classes.
 
-use muster_proto::durable::{JobSpec, Request, Timing};
+use muster_proto::durable::{Granted, JobSpec, Request, Timing};
 use prost::Message as _;
 
 /// The request that all jobs of a class share.
@@ -26,6 +26,8 @@ pub struct JobClass {
     pub user_name: String,
     /// Names of the user's groups, for `AllowGroups`.
     pub groups: Vec<String>,
+    /// The values for which the site's limits do not hold.
+    pub granted: Granted,
     /// `--delay-boot` has not passed, so no node changes its features. Only copies in the scheduler have it.
     pub delays_boot: bool,
 }
@@ -36,11 +38,13 @@ impl JobClass {
         let names = spec.policy.partitions.split(',').map(str::trim).filter(|name| !name.is_empty());
         let partitions = names.map(String::from).collect();
         let groups = std::iter::once(&spec.identity.group_name).chain(&spec.identity.group_names);
+        let is_by_partition =
+            spec.defaults.is_some_and(|it| it.follows_limits && it.limit_by_partition) && spec.timing.time_min_s == 0;
         Self {
             request: spec.request.clone(),
             groups: groups.cloned().collect(),
             partitions,
-            time_limit_s: Self::least_time_s(&spec.timing),
+            time_limit_s: Self::least_time_s(&spec.timing).filter(|_| !is_by_partition),
             time_max_s: spec
                 .timing
                 .time_limit_s
@@ -51,6 +55,7 @@ impl JobClass {
             qos: spec.policy.qos.clone(),
             user: spec.identity.uid,
             user_name: spec.identity.user_name.clone(),
+            granted: spec.policy.granted.unwrap_or_default(),
             delays_boot: false,
         }
     }
@@ -65,6 +70,10 @@ impl JobClass {
         Self { time_limit_s: Some(limit_s), time_max_s: limit_s, ..self.clone() }
     }
 
+    pub(crate) fn granted_key(&self) -> [bool; 3] {
+        [self.granted.time, self.granted.size, self.granted.qos]
+    }
+
     /// Two classes are equal if their keys are.
     pub(crate) fn key(&self) -> Vec<u8> {
         let mut key = self.request.encode_length_delimited_to_vec();
@@ -72,6 +81,7 @@ impl JobClass {
         key.extend(u64::from(self.time_limit_s.unwrap_or(0)).to_le_bytes());
         key.push(u8::from(self.time_limit_s.is_some()));
         key.extend(self.time_max_s.to_le_bytes());
+        key.extend(self.granted_key().map(u8::from));
         key.extend((self.partitions.len() as u64).to_le_bytes());
         let names = [&self.reservation, &self.account, &self.qos, &self.user_name];
         for text in self.partitions.iter().chain(names).chain(&self.groups) {

@@ -70,9 +70,9 @@ pub(super) struct AccountLimits {
 }
 
 impl AccountLimits {
-    /// Whether any limit may hold, or a job may lack its QOS.
+    /// Whether any limit may hold, or a job may lack its association or QOS.
     pub(super) fn are_enforced(&self) -> bool {
-        self.rules.enforce.limits || self.rules.enforce.qos
+        self.rules.enforce.limits || self.rules.enforce.associations || self.rules.enforce.qos
     }
 
     pub(super) fn accounting(&self) -> &Accounting {
@@ -217,8 +217,14 @@ impl AccountLimits {
         let (cpus, mem_mib) = (u64::from(least.each.cores()), u64::from(least.each.memory_mib()));
         let on_node = Tres { cpus, mem_mib, nodes: 1, ..Tres::default() };
         let tres = on_node.clone().times(u64::from(least.nodes.max(1)));
-        let demand =
-            Demand { tres, on_node, time_limit_s: least.length.into(), may_be_more: true, ..Demand::default() };
+        let demand = Demand {
+            tres,
+            on_node,
+            time_limit_s: least.length.into(),
+            may_be_more: true,
+            granted: class.granted,
+            ..Demand::default()
+        };
         !self.are_enforced() || self.check(now_ms).may_start(&Owner::of(class, partition), &demand).is_ok()
     }
 

@@ -69,10 +69,10 @@ impl<'s> RunningJobs<'s> {
             };
             let (rank, is_any) = (rules.rank(party), mode(u32::MAX) != PreemptMode::Off);
             for job in jobs.iter().filter(|job| is_any || mode(job.priority) != PreemptMode::Off) {
-                let eligible_ms = rules.eligible_ms(&job.qos, job.start_ms);
+                let eligible_ms = rules.eligible_ms(&job.qos, &job.partition, job.start_ms);
                 match fate {
                     Fate::Waits if job.activity == Activity::Suspended => found.suspended.push(job),
-                    Fate::Ends if eligible_ms > waiting.now_ms => {
+                    _ if eligible_ms > waiting.now_ms && (fate == Fate::Ends || rules.settings.has_exemptions) => {
                         found.more_at_ms = found.more_at_ms.into_iter().chain([eligible_ms]).min();
                     }
                     _ => ranked.push((rank, *job, fate)),

@@ -11,7 +11,7 @@ use crate::policy::preemption::{Party, PreemptRules};
 use crate::resources::BitSet;
 use crate::sched::availability::Precedence;
 use crate::sched::demand::Demand;
-use crate::sched::pool::{Pool, Trial};
+use crate::sched::pool::{Pool, Running, Trial};
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::Scope;
 use crate::sched::start_now::Found;
@@ -37,6 +37,14 @@ impl Contender<'_> {
     pub(super) fn party(&self) -> Party<'_> {
         let (qos, is_external) = (&self.prepared.class.qos, self.prepared.class.request.external);
         Party { qos, partition: &self.partition.rules, priority: self.priority, is_external }
+    }
+
+    /// `--exclusive=user` prevents preemption between users, unless the running job has whole nodes.
+    pub(super) fn spares(&self, running: &Running) -> bool {
+        let request = &self.prepared.request;
+        let is_for_one_user = running.user_exclusive || (request.user_exclusive && !request.whole);
+        let is_of_other_user = running.user != self.prepared.class.user;
+        self.rules.settings.has_exemptions && is_for_one_user && is_of_other_user && !running.whole_nodes
     }
 
     pub(super) fn key(&self) -> ContenderKey {

@@ -51,7 +51,18 @@ impl<'a, 's> Search<'a, 's> {
     }
 
     /// `Err`: why preemption does not help.
-    pub(super) fn run(mut self, all: &Candidates<'s>, leaving: &BTreeMap<u64, &'s Running>) -> Result<Room<'s>, Found> {
+    pub(super) fn run(self, all: &Candidates<'s>, leaving: &BTreeMap<u64, &'s Running>) -> Result<Room<'s>, Found> {
+        let is_spared = |(running, _): &Candidate| self.job.spares(running);
+        if !all.in_order.iter().any(is_spared) {
+            return self.among(all, leaving);
+        }
+        let in_order = all.in_order.iter().copied().filter(|it| !is_spared(it)).collect();
+        let others = Candidates { in_order, suspended: all.suspended.clone(), more_at_ms: all.more_at_ms };
+        // The same demand of another user may fit.
+        self.among(&others, leaving).map_err(|_| Found::None)
+    }
+
+    fn among(mut self, all: &Candidates<'s>, leaving: &BTreeMap<u64, &'s Running>) -> Result<Room<'s>, Found> {
         *self.work += (all.in_order.len() + all.suspended.len() + leaving.len()) / LOOKS_PER_WORK;
         let leaving = leaving.values().map(|job| (*job, Fate::Ends));
         self.give(all.suspended.iter().map(|job| (*job, Fate::Waits)).chain(leaving));

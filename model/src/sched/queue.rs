@@ -67,8 +67,8 @@ pub(super) struct Place {
     pub(super) demand: Demand,
 }
 
-/// Those whose jobs have the same fair share and the same course: user, account, QOS, first partition, course.
-type OwnerKey = (u32, String, String, String, Course);
+/// Those whose jobs have the same fair share, limits and course: user, account, QOS, first partition, granted values, course.
+type OwnerKey = (u32, String, String, String, [bool; 3], Course);
 
 /// The number of a class in the queue. Jobs whose priority changes with time in another way are in a queue of their own.
 pub(super) fn queue_number(class: u64, course: Course) -> u64 {
@@ -417,5 +417,5 @@ impl<'q> Walk<'q> {
 
 fn owner_key(class: &JobClass, course: Course) -> OwnerKey {
     let partition = class.partitions.first().cloned().unwrap_or_default();
-    (class.user, class.account.clone(), class.qos.clone(), partition, course)
+    (class.user, class.account.clone(), class.qos.clone(), partition, class.granted_key(), course)
 }

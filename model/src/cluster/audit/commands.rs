@@ -126,6 +126,7 @@ impl Cluster {
             | Body::ExpireJobs(_)
             | Body::GiveTurns(_)
             | Body::ChooseAlternatives(_)
+            | Body::FollowLimits(_)
             | Body::RepeatCronJobs(_)
             | Body::RecordPrepared(_)
             | Body::RecordRefused(_)

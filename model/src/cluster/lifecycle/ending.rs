@@ -144,6 +144,7 @@ impl Cluster {
             self.set_steps_aside(sluid);
             let delay_ms = self.requeue_delay_of(sluid);
             self.edit_job_and_spec(sluid, |row, spec| make_pending_again(row, spec, delay_ms));
+            self.follow_limits_of(sluid);
             self.pause_restart(sluid, pause_ms);
             self.restart_age(sluid);
             self.hold_after_later_run(sluid);

@@ -15,8 +15,10 @@ impl Cluster {
         // A victim that leaves within its grace time is preempted, whatever its exit status.
         let is_victim = (1..=ending.at_ms.unwrap_or(u64::MAX)).contains(&attempt.preempted_ms)
             && self.has(Feature::PreemptedInGraceTime);
+        let is_own_end = matches!(ending.cause, EndCause::Exited | EndCause::OutOfMemory)
+            || (ending.cause == EndCause::Timeout && self.has(Feature::PreemptedAtLimit));
         let ending = match ending.cause {
-            EndCause::Exited | EndCause::OutOfMemory if is_victim && !ending.is_unknown => {
+            _ if is_own_end && is_victim && !ending.is_unknown => {
                 Ending { cause: EndCause::Preempted, requeue: attempt.preempt_requeues, ..ending }
             }
             EndCause::Exited if attempt.is_cancelled_by_srun => {

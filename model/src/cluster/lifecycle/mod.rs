@@ -20,6 +20,7 @@ mod forced_requeue;
 mod heat;
 mod het;
 pub(crate) mod hold;
+pub(crate) mod job_limits;
 mod launch_pause;
 pub(crate) mod lost_result;
 mod mail_events;

@@ -21,6 +21,7 @@ impl Cluster {
             row.reason_detail.clear();
             make_pending_again(row, spec, delay_ms);
         });
+        self.follow_limits_of(sluid);
         self.restart_age(sluid);
         self.pass_lost_attempt(sluid);
         self.events.push(Event::ScheduleAgain);

@@ -13,9 +13,10 @@ use std::collections::BTreeSet;
 
 use muster_proto::durable::{Attempt, NodeAllocation, Suspension};
 
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, can_wait, is_suspended, node_is_over};
-use crate::config::PreemptMode;
+use crate::config::{PreemptMode, Preemption};
 use crate::policy::cores::{CoreLoads, shares_across};
 use crate::policy::preemption::{Party, PreemptRules};
 use crate::resources::BitSet;
@@ -27,6 +28,7 @@ impl Cluster {
     /// The rules in force.
     pub fn preempt_rules(&self) -> PreemptRules<'_> {
         let settings = self.settings().map(|settings| settings.preemption).unwrap_or_default();
+        let settings = Preemption { has_exemptions: self.has(Feature::PreemptionExemptions), ..settings };
         PreemptRules { settings, accounting: &self.accounting }
     }
 

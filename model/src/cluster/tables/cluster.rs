@@ -257,6 +257,7 @@ impl Cluster {
             inventory.is_dragonfly = config.conf.has_word(&DRAGONFLY);
         }
         inventory.ignores_zero_licenses = self.has(Feature::ZeroLicenses);
+        inventory.scales_minutes = self.has(Feature::RelativeMinutes);
         inventory.slurm_user = self.has(Feature::RootInReservations).then(|| config.conf.slurm_user.clone());
         inventory.helpers = self.feature_helpers().cloned();
         if self.has_extra_constraints() {

@@ -46,6 +46,7 @@ impl Cluster {
     /// The limits that hold now.
     pub fn limit_check(&self) -> LimitCheck<'_> {
         let mut enforce = self.settings().map(|settings| settings.enforce_accounting).unwrap_or_default();
+        enforce.associations &= self.has(Feature::LostQos);
         enforce.qos &= self.has(Feature::LostQos);
         LimitCheck {
             accounting: &self.accounting,

@@ -3,12 +3,13 @@
 use muster_dialect::state::Reason;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
-    AddQos, AdminLevel, AssociationFilter, AssociationSettings, ModifyQos, ModifyUsers, NameChanges, QosNames,
-    RaiseFeatureLevel, command::Body,
+    AddQos, AdminLevel, AssociationFilter, AssociationSettings, ChangeResources, LimitKind, ModifyQos, ModifyUsers,
+    NameChanges, QosNames, QosSettings, RaiseFeatureLevel, UpdatePartition, change_resources::How, command::Body,
 };
 
 use super::accounting::{account, change, modify_account, texts, users};
-use super::limits::{ENFORCED, job, reason, schedule, set, site_with, with_qos};
+use super::limits::{ENFORCED, flagged, job, limit, reason, schedule, set, set_qos, site_with, with_qos};
+use crate::cluster::Outcome;
 use crate::cluster::testing::*;
 use crate::sched::{Limits, Standing};
 
@@ -143,5 +144,79 @@ fn an_operator_changes_no_qos_from_level_14() {
         let changes = [add_qos("own"), modify.clone(), delete_qos("fast")];
         assert_eq!(changes.map(|it| change(&mut scene, BOB, [it]).is_ok()), expected);
         assert!(change(&mut scene, BOB, [account("optics", "physics")]).is_ok());
+    }
+}
+
+#[test]
+fn an_allowed_account_is_not_denied_from_level_14() {
+    let mut scene = site_at_13(&format!("{ENFORCED}{CONF}"));
+    let keys = ["allowaccounts", "denyaccounts"].map(|key| (key.to_owned(), "lattice".to_owned())).into();
+    scene.client(0, Body::UpdatePartition(UpdatePartition { name: "debug".into(), keys, ..Default::default() }));
+    let waits = scene.submit(job("alice", 1));
+    assert_eq!(schedule(&mut scene), []);
+    scene.raise_level();
+    assert_eq!(schedule(&mut scene), [waits]);
+}
+
+#[test]
+fn the_job_of_a_renamed_user_waits_until_the_user_has_an_association_again() {
+    let mut scene = site_with(&format!("{}{CONF}", ENFORCED.replace(",limits,qos,safe", "")));
+    let waits = scene.submit(job("alice", 1));
+    let filter = Some(AssociationFilter { users: texts("alice"), ..AssociationFilter::default() });
+    let rename = ModifyUsers { filter, new_name: Some("alicia".to_owned()), ..ModifyUsers::default() };
+    change(&mut scene, 0, [Change::ModifyUsers(rename)]).unwrap();
+    let mut standing = Standing::default();
+    assert_eq!(next_starts(&mut standing, &scene), []);
+    assert_eq!(reason(&scene, waits), Some(Reason::InvalidAccount));
+    change(&mut scene, 0, [users("alice", "lattice")]).unwrap();
+    assert_eq!(next_starts(&mut standing, &scene), [waits]);
+}
+
+#[test]
+fn a_partition_that_requires_a_reservation_refuses_other_jobs_from_level_14() {
+    let mut scene = site_at_13(&with_debug(ENFORCED, "ReqResv=YES"));
+    assert!(matches!(scene.try_submit(job("alice", 1)), Outcome::Done(_)));
+    scene.raise_level();
+    assert!(matches!(scene.try_submit(job("alice", 1)), Outcome::Rejected(_)));
+    let of_two = scene.submit(changed(job("alice", 1), |spec| spec.policy.partitions = "debug,short".to_owned()));
+    assert_eq!(schedule(&mut scene), [of_two]);
+}
+
+#[test]
+fn a_relative_qos_scales_its_minutes_and_belongs_to_its_partition() {
+    // The site has 16 CPUs, so the limit is 8 CPU minutes.
+    let mut scene = site_with(&format!("{ENFORCED}{CONF}"));
+    let limits = limit(LimitKind::MaxTresMinsPerJob, "cpu", 50);
+    set_qos(&mut scene, "fast", QosSettings { limits, ..flagged("Relative") });
+    let lasting =
+        |minutes: u32| changed(with_qos(job("alice", 1), "fast"), |it| it.timing.time_limit_s = Some(minutes * 60));
+    let [fits, _] = [8, 9].map(|minutes| scene.submit(lasting(minutes)));
+    assert_eq!(schedule(&mut scene), [fits]);
+
+    let keys = [("qos".to_owned(), "fast".to_owned())].into();
+    scene.client(0, Body::UpdatePartition(UpdatePartition { name: "short".into(), keys, ..Default::default() }));
+    assert!(matches!(scene.try_submit(lasting(1)), Outcome::Rejected(_)));
+}
+
+#[test]
+fn a_job_that_ends_changes_nothing_of_what_others_use_of_a_license() {
+    for (is_raised, free) in [(false, 2), (true, 4)] {
+        let mut scene = site_at_13(&format!("{ENFORCED}{CONF}"));
+        if is_raised {
+            scene.raise_level();
+        }
+        let of_cad = |how: How| ChangeResources { how: how.into(), licenses: texts("cad@flex"), ..Default::default() };
+        let add = ChangeResources { count: Some(4), allowed: Some(100), ..of_cad(How::Add) };
+        assert!(change(&mut scene, BOB, [Change::ChangeResources(add.clone())]).is_err());
+        change(&mut scene, 0, [Change::ChangeResources(add)]).unwrap();
+        let sluid = scene.submit(changed(job("alice", 1), |spec| spec.request.licenses = "cad@flex:2".to_owned()));
+        assert_eq!(schedule(&mut scene), [sluid]);
+        let report = Change::ChangeResources(ChangeResources { last_consumed: Some(2), ..of_cad(How::Modify) });
+        assert_eq!(change(&mut scene, BOB, [report.clone()]).is_ok(), is_raised, "an Operator");
+        change(&mut scene, 0, [report]).unwrap();
+        scene.prepare_all();
+        scene.exit(sluid, 0, BATCH, 0);
+        scene.released(sluid, 0);
+        assert_eq!(scene.reloaded().licenses_free().0["cad@flex"], free);
     }
 }

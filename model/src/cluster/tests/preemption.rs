@@ -344,3 +344,48 @@ fn a_test_job_neither_ends_nor_suspends_another() {
         assert_eq!([other, test].map(|sluid| scene.job(sluid).state().long()), ["RUNNING", "PENDING"]);
     }
 }
+
+#[test]
+fn a_job_that_reaches_its_time_limit_in_its_grace_time_is_requeued() {
+    let mut scene = site(QosSettings { grace_s: Some(600), ..QosSettings::default() });
+    let victim = start(&mut scene, changed(job("low", 4), |spec| spec.timing.time_limit_s = Some(60)));
+    scene.submit(job("high", 4));
+    assert_eq!(schedule(&mut scene), [victim]);
+    scene.later(60_000);
+    scene.lead(Body::ExpireJobs(muster_proto::durable::ExpireJobs { sluids: vec![victim], ..Default::default() }));
+    scene.released(victim, 0);
+    assert_eq!((scene.long_state(victim), scene.job(victim).row.restarts), ("PENDING", 1));
+}
+
+#[test]
+fn the_exempt_time_of_a_partitions_qos_comes_first() {
+    for (of_partition, of_job, is_preempted) in [(60, 0, false), (0, 60, true)] {
+        let exempt = |seconds| QosSettings { preempt_exempt_s: Some(seconds), ..QosSettings::default() };
+        let mut scene = site_with("PartitionName=own Nodes=n1 QOS=shared\n", exempt(of_job));
+        let shared = AddQos { names: texts("shared"), settings: Some(exempt(of_partition)) };
+        change(&mut scene, 0, [Change::AddQos(shared)]).unwrap();
+        start(&mut scene, to("own", job("low", 4)));
+        scene.submit(job("high", 4));
+        assert_eq!(schedule(&mut scene).len(), usize::from(is_preempted));
+    }
+}
+
+#[test]
+fn nodes_for_one_user_prevent_preemption_between_users() {
+    use muster_proto::durable::Sharing::{self, Exclusive, User};
+    let plain = Sharing::default();
+    for (running, waiting, is_preempted) in
+        [(User, plain, false), (plain, User, false), (User, Exclusive, false), (Exclusive, User, true)]
+    {
+        let mut scene = site(QosSettings::default());
+        let victim = start(&mut scene, changed(job("low", 4), |spec| spec.request.set_sharing(running)));
+        let high = changed(job("high", 4), |spec| spec.request.set_sharing(waiting));
+        let of_bob = scene.submit(changed(high.clone(), |spec| spec.identity.uid = BOB));
+        assert_eq!(schedule(&mut scene).len(), usize::from(is_preempted), "{running:?} {waiting:?}");
+        if !is_preempted {
+            scene.cancel(0, scene.job(of_bob).row.job_id);
+            scene.submit(high);
+            assert_eq!(schedule(&mut scene), [victim], "of the same user");
+        }
+    }
+}

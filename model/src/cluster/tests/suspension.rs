@@ -6,7 +6,7 @@ use super::preemption::{job, on, schedule, site_with, start, to};
 use crate::cluster::dispatch::{NodeOrder, wanted};
 use crate::cluster::testing::*;
 
-const TIERS: &str = "PreemptType=preempt/partition_prio\nPreemptMode=SUSPEND,GANG\nPreemptExemptTime=10\n\
+const TIERS: &str = "PreemptType=preempt/partition_prio\nPreemptMode=SUSPEND,GANG\n\
     PartitionName=top Nodes=n[1-4] PriorityTier=9\nPartitionName=cheap Nodes=n1 PreemptMode=CANCEL\n";
 
 fn site(lines: &str) -> Scene {
@@ -152,5 +152,26 @@ fn jobs_of_a_gang_take_turns_once_in_each_slice() {
         scene.next_slice();
         scene.prepare_all();
         scene.lead(Body::GiveTurns(GiveTurns { sluids: jobs.to_vec() }));
+    }
+}
+
+#[test]
+fn no_job_is_suspended_within_its_exempt_time() {
+    let mut scene = site("PreemptType=preempt/partition_prio\nPreemptMode=SUSPEND,GANG\nPreemptExemptTime=1\n");
+    let low = start(&mut scene, job("", 4));
+    let high = start(&mut scene, to("urgent", job("", 4)));
+    assert_eq!(states(&scene, &[low, high]), "RP");
+    scene.later(60_000);
+    schedule(&mut scene);
+    assert_eq!(states(&scene, &[low, high]), "SR");
+}
+
+#[test]
+fn no_qos_suspends_a_job_of_a_higher_tier() {
+    for (of_low, of_high, expected) in [("urgent", "debug", "RP"), ("debug", "urgent", "SR")] {
+        let mut scene = site("PreemptMode=SUSPEND,GANG\n");
+        let low = start(&mut scene, to(of_low, job("low", 4)));
+        let high = start(&mut scene, to(of_high, job("high", 4)));
+        assert_eq!(states(&scene, &[low, high]), expected);
     }
 }

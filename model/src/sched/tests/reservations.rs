@@ -215,7 +215,7 @@ fn users_nodes_duration_and_flags_of_a_running_reservation_change() {
     scene.reserve(on("r1", "n2"));
     let users = |how: How, list: &[(&str, u32)]| names(list).map(|it| NameListChange { how: how.into(), ..it });
     scene.reserve(PutReservation { users: users(How::Add, &[("bob", BOB)]), ..update("r1") });
-    scene.submit(job(BOB, "", 5, "r1"));
+    scene.submit(changed(job(BOB, "", 5, "r1"), |spec| spec.policy.account = "pa".into()));
     scene.reserve(PutReservation { users: users(How::Remove, &[("alice", ALICE)]), ..update("r1") });
     assert_eq!(scene.row("r1").users.iter().map(|user| user.name.as_str()).collect::<Vec<_>>(), ["bob"]);
     scene.reserve(PutReservation { duration_s: Some(1_200), ..update("r1") });
@@ -282,6 +282,7 @@ fn maintenance_and_overlap_take_nodes_that_are_reserved() {
     scene.schedule();
     assert_eq!([inside, outside].map(|it| scene.place_of(it)), [MAINTENANCE, MAINTENANCE]);
     scene.delete("r3");
+    scene.delete("r2");
     scene.schedule();
     assert_eq!([inside, outside].map(|it| scene.place_of(it)), ["n1", "n2"]);
 }
@@ -688,4 +689,27 @@ fn a_maintenance_keeps_a_node_that_is_down() {
     scene.lose(0);
     scene.advance();
     assert_eq!(scene.parts("r1"), [(1, 0)]);
+}
+
+#[test]
+fn an_update_may_not_shut_out_the_owner_of_a_job() {
+    let mut scene = up();
+    scene.reserve(on("course", "n1"));
+    let waits = scene.submit(job(ALICE, "", 5, "course"));
+    let for_bob = || PutReservation { users: names(&[("bob", BOB)]), ..update("course") };
+    assert_eq!(scene.put(for_bob()), Err("Requested reservation is in use".to_owned()));
+    scene.reserve(PutReservation { users: names(&[("alice", ALICE), ("bob", BOB)]), ..update("course") });
+    scene.cancel(ALICE, scene.job(waits).row.job_id);
+    scene.reserve(for_bob());
+}
+
+#[test]
+fn an_overlapping_reservation_takes_its_nodes_from_the_other_one() {
+    let mut scene = up();
+    scene.reserve(on("term", "n[1-2]"));
+    scene.reserve(flagged(on("exam", "n1"), &[Flag::Overlap]));
+    let jobs =
+        [("n1", "term"), ("n2", "term"), ("n1", "exam")].map(|(node, name)| scene.submit(job(ALICE, node, 5, name)));
+    scene.schedule();
+    assert_eq!(jobs.map(|sluid| scene.job(sluid).live_attempt().is_some()), [false, true, true]);
 }

@@ -6,6 +6,7 @@
 mod accounts;
 mod advance;
 mod columns;
+mod coordinators;
 mod delete;
 mod draft;
 mod heirs;

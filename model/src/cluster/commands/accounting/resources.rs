@@ -8,13 +8,18 @@ use muster_proto::durable::{ChangeResources, ResourceRow};
 use super::draft::Draft;
 use super::settings::name;
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 
 /// Licenses of servers. Each start of a job counts the free ones of all.
 const RESOURCES_MAX: usize = 4_096;
 
 impl Draft<'_> {
     pub(super) fn change_resources(&mut self, change: &ChangeResources) -> Result<(), Refusal> {
-        self.require_administrator()?;
+        if change.how() == How::Modify && self.cluster.has(Feature::QosByAdministrators) {
+            self.require_operator()?;
+        } else {
+            self.require_administrator()?;
+        }
         for license in &change.licenses {
             let license = license.to_lowercase();
             let known = self.accounting.resources.get(&license).map(|row| (**row).clone());
@@ -61,6 +66,7 @@ impl Draft<'_> {
     fn put_resource(&mut self, row: ResourceRow, change: &ChangeResources) -> Result<(), Refusal> {
         let text = |new: &Option<String>, old: String| new.as_ref().map_or(Ok(old), |new| self.text(new));
         let row = ResourceRow {
+            used_at_report: self.used_at_report(&row, change),
             description: text(&change.description, row.description)?,
             server_type: text(&change.server_type, row.server_type)?,
             count: change.count.unwrap_or(row.count),
@@ -75,6 +81,16 @@ impl Draft<'_> {
         }
         self.accounting.put_resource(row);
         Ok(())
+    }
+
+    /// A report counts the cluster's jobs of that moment. A job that starts or ends later changes nothing of what others use.
+    fn used_at_report(&self, row: &ResourceRow, change: &ChangeResources) -> Option<u64> {
+        let has_numbers = change.last_consumed.or(change.count).or(change.allowed).is_some();
+        if !has_numbers || !self.cluster.has(Feature::ReportedDeficits) {
+            return row.used_at_report;
+        }
+        let license = format!("{}@{}", row.name, row.server);
+        Some(self.cluster.jobs.licenses_used().get(&license).copied().unwrap_or(0))
     }
 }
 

@@ -55,7 +55,7 @@ impl Draft<'_> {
             self.check_qos_names(Some(name).filter(|name| !name.is_empty()).into_iter())?;
             row.default_qos.clone_from(name);
         }
-        Ok(())
+        self.check_coordinator(row, settings)
     }
 
     /// As in Slurm, an association whose list of QOS has become empty inherits again. The root keeps the empty list,

@@ -80,6 +80,10 @@ impl Cluster {
                 return Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, why));
             }
         }
+        let lacks_reservation = class.reservation.is_empty() && partitions.iter().all(|it| it.requires_reservation);
+        if lacks_reservation && self.has(Feature::RequiredReservations) {
+            return Err(errno::ESLURM_ACCESS_DENIED.into());
+        }
         if spec.timing.time_limit_s.is_none() {
             spec.timing.time_limit_s = partitions.first().map(|rules| partition::default_time_limit_s(rules));
         }

@@ -9,6 +9,7 @@ use muster_proto::durable::JobSpec;
 use crate::accounting::{Association, Group, NORMAL_QOS, Owner, Qos};
 use crate::cluster::command_result::Refusal;
 use crate::cluster::feature::Feature;
+use crate::cluster::lifecycle::job_limits::lift_limits;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::Partition;
 use crate::policy::limit::Demand;
@@ -42,7 +43,8 @@ impl Cluster {
                 .and_then(|own| self.accounting.default_qos(own).or_else(|| self.accounting.only_qos(own)));
             default.unwrap_or(NORMAL_QOS).clone_into(&mut policy.qos);
         }
-        let is_allowed = |own: &&Arc<Association>| self.accounting.allows_qos(own, &policy.qos);
+        let is_granted = policy.granted.is_some_and(|granted| granted.qos);
+        let is_allowed = |own: &&Arc<Association>| is_granted || self.accounting.allows_qos(own, &policy.qos);
         let Some(qos) =
             self.accounting.qos.get(&policy.qos).filter(|_| !enforce.qos || associations.iter().all(is_allowed))
         else {
@@ -51,10 +53,20 @@ impl Cluster {
         if enforce.qos && qos.has(QosFlag::RequiresReservation) && policy.reservation.is_empty() {
             return Err(errno::ESLURM_INVALID_QOS.into());
         }
+        if self.is_share_of_partition(qos) {
+            return Err(errno::ESLURM_INVALID_QOS.into());
+        }
         lift_limits(spec, Some(qos));
         self.complete_wckey(spec, enforce.wckeys)?;
         self.limit_by_wall(spec, partitions);
         Ok(())
+    }
+
+    /// The limits of such a QOS are shares of its partition, so they would mean something else for a job that names it.
+    fn is_share_of_partition(&self, qos: &Qos) -> bool {
+        self.has(Feature::RelativeMinutes)
+            && qos.has(QosFlag::Relative)
+            && self.partitions.iter().any(|rules| rules.qos == qos.row.name)
     }
 
     /// A job without a key gets the user's default, with a `*` before it.
@@ -75,22 +87,8 @@ impl Cluster {
     fn limit_by_wall(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) {
         let Some(first) = partitions.first().filter(|first| first.default_time_s.is_none()) else { return };
         if spec.timing.time_limit_s.is_none() {
-            let wall_s = self.longest_time_s(&JobClass::of(spec), first).and_then(|wall_s| u32::try_from(wall_s).ok());
-            spec.timing.time_limit_s = wall_s.map(|wall_s| wall_s.min(first.max_time_s.unwrap_or(u32::MAX)));
+            spec.timing.time_limit_s = self.longest_allowed_s(&JobClass::of(spec), first);
         }
-    }
-
-    fn longest_time_s(&self, class: &JobClass, rules: &Partition) -> Option<u64> {
-        let (owner, check, inventory) = (Owner::of(class, &rules.name), self.limit_check(), self.borrow_inventory());
-        let wall_s = check.wall_limit_s(&owner);
-        if !self.has(Feature::TimeFromLimits) {
-            return wall_s;
-        }
-        let denies = owner.qos(&self.accounting).any(|qos| qos.has(QosFlag::DenyOnLimit));
-        let least =
-            inventory.partitions.get(&rules.name).filter(|_| denies).map(|it| Demand::least(class, it, inventory));
-        let of_minutes = least.and_then(|least| check.longest_by_minutes_s(&owner, &least.tres));
-        [wall_s, check.group_wall_s(&owner), of_minutes].into_iter().flatten().min()
     }
 
     /// Limits of submitted jobs, and with `DenyOnLimit` all that the job breaks by itself.
@@ -111,13 +109,4 @@ impl Cluster {
         }
         Ok(())
     }
-}
-
-/// Flags of a QOS lift limits of partitions.
-fn lift_limits(spec: &mut JobSpec, qos: Option<&Qos>) {
-    let has = |flag| qos.is_some_and(|qos| qos.has(flag));
-    let request = &mut spec.request;
-    request.any_time_limit = has(QosFlag::PartitionTimeLimit);
-    request.any_max_nodes = has(QosFlag::PartitionMaxNodes);
-    request.any_min_nodes = has(QosFlag::PartitionMinNodes);
 }

@@ -121,7 +121,9 @@ impl Cluster {
     fn with_qos(&self, spec: &JobSpec, name: &str, partitions: &[Arc<Partition>]) -> Result<JobSpec, Refusal> {
         let mut spec = spec.clone();
         name.clone_into(&mut spec.policy.qos);
-        self.complete_accounting(&mut spec, partitions).map(|()| spec)
+        self.complete_accounting(&mut spec, partitions)?;
+        self.take_present_limits(&mut spec);
+        Ok(spec)
     }
 }
 

@@ -9,6 +9,8 @@ pub(crate) mod cancel_by_ids;
 mod crontab;
 mod external;
 pub(crate) mod filtered;
+pub(crate) mod follow_limits;
+mod granted;
 mod het;
 pub(crate) mod hold;
 mod idle_gpus;

@@ -76,15 +76,21 @@ impl Cluster {
         self.follow_alternates(spec);
         let partitions = self.choose_partitions(spec)?;
         spec.alternatives = None;
+        spec.policy.granted = None;
         self.check_recovery(spec)?;
         self.take_license_list(spec)?;
+        let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());
+        let follows_limits = spec.timing.time_limit_s.is_none() && !has_default && self.has(Feature::FollowedLimits);
         self.take_qos_list(spec, &partitions)?;
         self.complete_accounting(spec, &partitions)?;
         self.check_reservations(spec)?;
         self.complete_placement(spec, partitions.first())?;
         if let Some(defaults) = &mut spec.defaults {
-            let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());
             defaults.time_limit = spec.timing.time_limit_s.is_none() && !has_default;
+            defaults.follows_limits = follows_limits;
+        }
+        if follows_limits && partitions.len() > 1 {
+            self.take_present_limits(spec);
         }
         self.check_partitions(spec, &partitions)?;
         self.check_feasible(spec)?;
@@ -294,5 +300,5 @@ fn defaults(spec: &JobSpec) -> Defaults {
     let policy = &spec.policy;
     let [account, partition, qos, wckey] =
         [&policy.account, &policy.partitions, &policy.qos, &policy.wckey].map(String::is_empty);
-    Defaults { account, partition, qos, wckey, time_limit: false }
+    Defaults { account, partition, qos, wckey, ..Defaults::default() }
 }

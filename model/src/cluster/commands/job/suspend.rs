@@ -19,7 +19,7 @@ impl Cluster {
     pub(crate) fn suspend_some(&mut self, origin: &Origin, command: &SuspendJob, after: u64) -> CommandResult {
         let target = command.target.as_ref().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
         let found = self.some_of_target(target, after, &mut Budget::default())?;
-        if !is_admin(origin) {
+        if !is_admin(origin) && !self.coordinates_all(origin, found.records.iter().map(|(sluid, _)| *sluid)) {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
         }
         if self.single_component(target).is_some() {
@@ -45,6 +45,13 @@ impl Cluster {
         }
         self.resume_on(left);
         error.map_or_else(|| Ok(done()), |error| Err(error.into()))
+    }
+
+    fn coordinates_all(&self, origin: &Origin, sluids: impl Iterator<Item = u64>) -> bool {
+        let mut accounts = sluids.filter_map(|sluid| self.jobs.get(sluid)).map(|job| &job.spec().policy.account);
+        self.has(Feature::CoordinatorsSuspend)
+            && self.accounting.is_any_coordinator(&origin.user_name)
+            && accounts.all(|account| self.accounting.is_coordinator(&origin.user_name, account))
     }
 
     /// The refusals are Slurm's.

@@ -74,7 +74,7 @@ impl Cluster {
             }
             // Records of one array usually share their spec: it is checked once.
             if !checked.as_ref().is_some_and(|(checked, _)| Arc::ptr_eq(checked, &job.interned)) {
-                let spec = self.changed_spec(&job, changes)?;
+                let spec = self.changed_spec(origin, &job, changes)?;
                 // The other system would still use what it has asked for.
                 if spec.awaits_release && spec.request != *job.request() && !is_admin(origin) {
                     return Err(errno::ESLURM_ACCESS_DENIED.into());
@@ -102,7 +102,7 @@ impl Cluster {
         let origin = Origin { uid: owner.uid, user_name: owner.user_name.clone(), ..Origin::default() };
         let changes = &Changes::of(update).ok()?;
         self.check_rights(&origin, changes, job).ok()?;
-        let mut spec = self.changed_spec(job, changes).ok()?;
+        let mut spec = self.changed_spec(&origin, job, changes).ok()?;
         check_timing(changes, &spec.timing, self.now_ms()).ok()?;
         self.check_changed_request(job.request(), &spec).ok()?;
         self.check_changed_policy(changes, job, &mut spec).ok()?;
@@ -110,14 +110,18 @@ impl Cluster {
         Some(JobClass::of(&spec))
     }
 
-    fn changed_spec(&self, job: &Job, changes: &Changes<'_>) -> Result<JobSpec, Refusal> {
+    fn changed_spec(&self, origin: &Origin, job: &Job, changes: &Changes<'_>) -> Result<JobSpec, Refusal> {
         let mut spec = job.spec().clone();
         changes.apply(&mut spec);
         self.change_cpus(&mut spec, changes);
+        if let Some(defaults) = &mut spec.defaults {
+            defaults.follows_limits &= !changes.has_time_limit();
+        }
         if changes.has(JobField::Partitions) && !changes.has(JobField::TimeLimit) {
             self.follow_max_time(job.spec(), &mut spec);
         }
         forget_lists(&mut spec, changes);
+        self.note_grants(origin, changes, &mut spec);
         if BOUNDED_BY_SITE.into_iter().any(|field| changes.has(field))
             && let Some((config, first)) = self.config().zip(self.first_partition_of(&spec))
         {
@@ -251,6 +255,9 @@ impl Cluster {
         let partitions = self.choose_partitions(spec)?;
         self.take_qos_list(spec, &partitions)?;
         self.complete_accounting(spec, &partitions)?;
+        if job.state() == JobState::Pending {
+            self.take_present_limits(spec);
+        }
         self.check_reservations(spec)?;
         self.check_account_limits(spec, job.pending_task_count().max(1), &owner_of(job).groups(&self.accounting))?;
         if changes.has(JobField::Partitions) { self.check_partitions(spec, &partitions) } else { Ok(()) }
@@ -258,7 +265,7 @@ impl Cluster {
 
     fn carry_out_update(&mut self, origin: &Origin, changes: &Changes<'_>, sluid: u64) -> Result<(), Refusal> {
         let Some(job) = self.jobs.get(sluid).cloned() else { return Ok(()) };
-        let mut spec = self.changed_spec(&job, changes)?;
+        let mut spec = self.changed_spec(origin, &job, changes)?;
         self.check_job_bounds(&spec)?;
         self.check_changed_policy(changes, &job, &mut spec)?;
         let may_move = changes.has(JobField::Extra) && job.state() == JobState::Pending;

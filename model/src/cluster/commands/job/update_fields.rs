@@ -119,6 +119,11 @@ impl<'a> Changes<'a> {
         Ok(Self { rules, spec, cpus: command.cpus.max(1) })
     }
 
+    /// Whether the job gets a time limit of its own.
+    pub(super) fn has_time_limit(&self) -> bool {
+        [JobField::TimeLimit, JobField::TimeLimitMore, JobField::TimeLimitLess].into_iter().any(|field| self.has(field))
+    }
+
     pub(super) fn has(&self, field: JobField) -> bool {
         self.rules.iter().any(|rule| rule.field == field)
     }

@@ -44,6 +44,9 @@ impl Cluster {
             }
             at += together.len();
         }
+        for (sluid, _) in refused.iter().take(PLACEMENTS_MAX) {
+            self.follow_limits_of(*sluid);
+        }
         for waiting_job in plan.waiting_jobs.iter().take(WAITING_JOBS_MAX) {
             let components = self.jobs.get(waiting_job.sluid).map(|job| job.components()).unwrap_or_default();
             components.for_each(|sluid| self.note_waiting_job(sluid, waiting_job));
@@ -74,6 +77,10 @@ impl Cluster {
     pub(super) fn check_placement(&self, placement: &Placement) -> Result<(), String> {
         let job = self.jobs.get(placement.sluid).ok_or("no such job")?;
         check_task(job, placement.array_task)?;
+        // The change that lets a job start may also have raised its time limit.
+        if self.is_outdated(job) {
+            return Err("its limits have changed".to_owned());
+        }
         #[cfg(test)]
         crate::cluster::testing::check_planted(job)?;
         let allocation = placement.allocation.as_ref().ok_or("no allocation")?;
@@ -98,7 +105,7 @@ impl Cluster {
             return Err(Denial::Reservation);
         }
         partition::admits(class, partition, &inventory, &self.accounting, reservation.is_some())?;
-        let stay = Stay::new(reservation, self.now_ms(), partition::time_limit_s(class, &partition.rules));
+        let stay = Stay::new(reservation, self.now_ms(), partition::time_limit_s(class, &partition.rules)).in_apply();
         let asked = inventory.needed_licenses(&class.request.licenses).ok_or(Denial::License)?;
         let free = open_licenses(all, self.licenses_free(), &stay, |it| self.licenses_used_in(&it.row.name));
         if !free.has(&asked) {

@@ -102,7 +102,7 @@ impl Cluster {
         };
         let rules = self.preempt_rules();
         let (mode, grace_s) = (rules.mode(waiting, running), rules.grace_s(running));
-        let is_eligible = rules.eligible_ms(running.qos, began_ms(attempt)) <= self.now_ms();
+        let is_eligible = rules.eligible_ms(running.qos, &running.partition.name, began_ms(attempt)) <= self.now_ms();
         let leaves = is_eligible && matches!(mode, PreemptMode::Cancel | PreemptMode::Requeue);
         if leaves {
             self.end_preempted(&victim, mode == PreemptMode::Requeue && victim.may_requeue(), grace_s);

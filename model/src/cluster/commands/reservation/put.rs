@@ -1,18 +1,23 @@
 //! `PutReservation`: `scontrol create reservation` and `scontrol update reservation`.
 
+use std::sync::Arc;
+
 use muster_dialect::errno;
 use muster_proto::durable::{
-    Answer, NameListChange, Origin, PutReservation, ReservationFlag as Flag, ReservationRow, name_list_change::How,
+    Answer, NameListChange, Origin, PutReservation, RefusalCode, ReservationFlag as Flag, ReservationRow,
+    name_list_change::How,
 };
 
 use crate::cluster::bounds;
+use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::commands::reservation::names::Names;
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::Job;
 use crate::policy::partition::UNLIMITED_S;
-use crate::policy::reservation::{REPEATING, has_flag, repetition, window};
+use crate::policy::reservation::{REPEATING, Reservation, has_flag, repetition, window};
 use crate::resources::UNLIMITED;
 use crate::resources::licenses::{FreeLicenses, parse};
 
@@ -43,6 +48,7 @@ impl Cluster {
         if command.groups.is_some() {
             row.members.clone_from(&command.members);
         }
+        self.check_owners_stay(&row)?;
         self.check_lists(command)?;
         row.comment = command.comment.clone().unwrap_or(row.comment);
         row.max_start_delay_s = command.max_start_delay_s.unwrap_or(row.max_start_delay_s);
@@ -137,6 +143,26 @@ impl Cluster {
         let fit = row.excludes_users || row.excludes_accounts || row.accounts.iter().all(has_users);
         let is_valid = !settings.enforce_accounting.associations || has_account && exist && fit;
         if is_valid { Ok(()) } else { Err(errno::ESLURM_INVALID_ACCOUNT.into()) }
+    }
+
+    /// A waiting job whose owner is shut out would never start.
+    fn check_owners_stay(&self, row: &ReservationRow) -> Result<(), Refusal> {
+        let before = self.reservations.in_force().get(&row.name).filter(|_| self.has(Feature::ReservationKeepsOwners));
+        let Some(before) = before.filter(|before| before.row != *row) else { return Ok(()) };
+        let after = Reservation::new(row.clone());
+        let is_shut_out = |job: &&Arc<Job>| {
+            !job.state().is_finished()
+                && before.shuts_out(&after, &job.interned().class, &self.accounting, self.borrow_inventory())
+        };
+        let mut budget = Budget::default();
+        match self.jobs.of_reservation(&row.name).take_while(|_| budget.look()).find(is_shut_out) {
+            Some(job) => Err(Refusal::coded(
+                errno::ESLURM_RESERVATION_BUSY,
+                RefusalCode::JobShutOut,
+                [job.row.job_id.to_string()],
+            )),
+            None => Ok(()),
+        }
     }
 
     /// The QOS and partitions that are added must exist. One that was deleted since can still be removed.

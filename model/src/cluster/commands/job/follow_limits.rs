@@ -1,0 +1,79 @@
+//! `FollowLimits`: after a change of the accounts or partitions, waiting jobs take their values anew. The leader looks for those
+//! whose values are outdated.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use muster_proto::durable::Answer;
+
+use crate::accounting::Accounting;
+use crate::cluster::budget::{Budget, RECORDS_AT_ONCE_MAX};
+use crate::cluster::command_result::{CommandResult, done};
+use crate::cluster::feature::Feature;
+use crate::cluster::lifecycle::job_limits::{follows_limits, waits};
+use crate::cluster::tables::changes::Event;
+use crate::cluster::tables::cluster::Cluster;
+use crate::config::Partition;
+
+/// The leader looks at so many jobs at once, because no command is applied meanwhile.
+const LOOKS_MAX: usize = 2_000;
+
+/// All that such values come from. Two of these are equal only if nothing of it was replaced in between.
+pub struct LimitSources {
+    accounting: Arc<Accounting>,
+    partitions: Vec<Arc<Partition>>,
+}
+
+impl PartialEq for LimitSources {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.accounting, &other.accounting)
+            && self.partitions.iter().map(Arc::as_ptr).eq(other.partitions.iter().map(Arc::as_ptr))
+    }
+}
+
+/// A part of the search for outdated jobs.
+pub struct OutdatedJobs {
+    /// As many as one command can change.
+    pub sluids: Vec<u64>,
+    /// The sluid after which the search goes on. `None`: it is complete.
+    pub rest: Option<u64>,
+}
+
+impl Cluster {
+    /// `None`: jobs do not follow their limits at this feature level.
+    pub fn limit_sources(&self) -> Option<LimitSources> {
+        self.has(Feature::FollowedLimits).then(|| LimitSources {
+            accounting: self.accounting.clone(),
+            partitions: self.partitions.iter().cloned().collect(),
+        })
+    }
+
+    /// The next waiting jobs after the sluid `after` that `FollowLimits` would change.
+    pub fn outdated_jobs(&self, after: u64) -> OutdatedJobs {
+        let mut found = OutdatedJobs { sluids: Vec::new(), rest: None };
+        let mut budget = Budget::default();
+        let mut of_class = BTreeMap::new();
+        for job in self.jobs.after(after).take(LOOKS_MAX) {
+            let class = (job.interned().class_number, follows_limits(job.spec()), job.spec().timing.time_min_s);
+            if waits(job) && *of_class.entry(class).or_insert_with(|| self.is_outdated(job)) {
+                if !budget.take(job) {
+                    break;
+                }
+                found.sluids.push(job.sluid());
+            }
+            found.rest = Some(job.sluid());
+        }
+        found
+    }
+
+    pub(crate) fn follow_limits(&mut self, sluids: &[u64]) -> CommandResult {
+        let mut budget = Budget::default();
+        for sluid in sluids.iter().take(RECORDS_AT_ONCE_MAX) {
+            if self.jobs.get(*sluid).is_some_and(|job| budget.take(job)) {
+                self.follow_limits_of(*sluid);
+            }
+        }
+        self.events.push(Event::ScheduleAgain);
+        Ok(Answer { count: sluids.len() as u32, ..done() })
+    }
+}
