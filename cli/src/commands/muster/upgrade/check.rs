@@ -10,6 +10,7 @@ use serde_json::json;
 use super::super::replicas;
 use super::super::table::aligned;
 use super::super::{print, told};
+use super::access;
 use super::changes::Changes;
 use super::survey::{NodeProgram, Survey, ordered};
 use crate::connect::{Reach, Site};
@@ -32,9 +33,13 @@ pub(super) async fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
         Ok(changes) => changes,
         Err(refusal) => return told(&format!("not safe to upgrade: {}. See \"muster status\"", refusal.text)),
     };
+    let losses = match access::losses(reach, survey.replicas.feature_level).await {
+        Ok(losses) => losses,
+        Err(refusal) => vec![format!("It is not known who loses access: {}", refusal.text)],
+    };
     let obstacles = [obstacles(&survey), changes.failures].concat();
-    let text =
-        if json { as_json(&survey, &changes.lines, &obstacles) } else { as_text(&survey, &changes.lines, &obstacles) };
+    let write = if json { as_json } else { as_text };
+    let text = write(&survey, &changes.lines, &losses, &obstacles);
     print(&text) | u8::from(!obstacles.is_empty())
 }
 
@@ -151,13 +156,17 @@ fn notes(survey: &Survey) -> Vec<String> {
     notes
 }
 
-fn as_text(survey: &Survey, changes: &[String], obstacles: &[String]) -> String {
+fn as_text(survey: &Survey, changes: &[String], losses: &[String], obstacles: &[String]) -> String {
     let mut rows = vec![["NAME", "ROLE", "RUNS", "INSTALLED"].map(str::to_owned).to_vec()];
     rows.extend(hosts(survey).into_iter().map(Vec::from));
     let mut lines = notes(survey);
     if !changes.is_empty() {
         lines.push("These begin to act with this upgrade. Their files were tried on this host only:".to_owned());
         lines.extend(changes.iter().map(|change| format!("  {change}")));
+    }
+    if !losses.is_empty() {
+        lines.push("After \"muster upgrade finish\", these lose access or a right. Running jobs go on:".to_owned());
+        lines.extend(losses.iter().map(|loss| format!("  {loss}")));
     }
     if obstacles.is_empty() {
         lines.push(format!("Safe to upgrade. Next: {}.", next(survey)));
@@ -168,13 +177,14 @@ fn as_text(survey: &Survey, changes: &[String], obstacles: &[String]) -> String 
     format!("{}{}\n", aligned(&rows), lines.join("\n"))
 }
 
-fn as_json(survey: &Survey, changes: &[String], obstacles: &[String]) -> String {
+fn as_json(survey: &Survey, changes: &[String], losses: &[String], obstacles: &[String]) -> String {
     let controller = |it: &ReplicaInfo| json!({"name": it.name, "role": it.role, "version": it.version});
     let node = |it: &NodeProgram| json!({"name": it.row.name, "version": it.row.version, "installed": it.installed(), "outdated": it.is_outdated()});
     let value = json!({
         "safe": obstacles.is_empty(),
         "obstacles": obstacles,
         "begins_to_act": changes,
+        "loses_access": losses,
         "next": next(survey),
         "controllers": survey.replicas.replicas.iter().map(controller).collect::<Vec<_>>(),
         "nodes": survey.nodes.iter().map(node).collect::<Vec<_>>(),

@@ -3,6 +3,7 @@
 //! A package only installs a program. These commands say when a restart is safe, restart the nodes, and put the new
 //! feature level in force.
 
+mod access;
 mod changes;
 mod check;
 mod nodes;
