@@ -24,6 +24,20 @@ add_sweep_users() {
   done
 }
 
+# add_numbered_users FOLDER: adds to the copies that add_sweep_users has made there. Each case of the family `admin` has six users and
+# a group, whose names end with its number.
+add_numbered_users() {
+  local copies=$1/etc id=3000 number name
+  echo numbered:x:3000: >>"$copies/group"
+  for number in {1..200}; do
+    for name in ann bob carl dan eve olga; do
+      id=$((id + 1))
+      echo "$name$number:*:$id:3000::$1:/bin/bash"
+    done
+    echo "team$number:x:$((3000 + number)):ann$number,bob$number" >>"$copies/group"
+  done >>"$copies/passwd"
+}
+
 # sweep_shell USER FOLDER: prints the user's shell. Slurm's root has no zsh and no tcsh, so both sites use copies from the host.
 sweep_shell() {
   case $1 in

@@ -11,6 +11,7 @@ sweep() { python3 -B "$SCENARIOS/sweep/sweep.py" "$@"; }
 run_sweep() {
   local sample=$SCENARIOS/sweep/$2 families
   add_sweep_users /etc "$WORK" || fail "the users of the sweep" "an error"
+  [ "$1" != sweep-admin ] || add_numbered_users "$WORK"
   if [ -n "${SWEEP_FOLDER:-}" ]; then
     read -ra families <<<"${SWEEP_FAMILIES:-}"
     sweep answer --site "$1" --only "$SWEEP_FOLDER/slurm" "$SWEEP_FOLDER/muster" "${families[@]}"

@@ -11,6 +11,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 import accounts
+import admin
 import allocations
 import changes
 import common_requests
@@ -64,6 +65,7 @@ FAMILIES = {
     # scenarios/reports/conditions.sh checks these cases in the merge check.
     "conditions": Family(conditions.answers, None),
     "threads": Family(threads.answers, 48, "sweep-smt"),
+    "admin": Family(admin.answers, 28, "sweep-admin"),
 }
 # These cases depend on the speed of the machine, or on shells that it may lack.
 NOT_IN_SAMPLE = re.compile(r"tcsh|zsh|slow|sleep|\^C| -I\b|--immediate")
