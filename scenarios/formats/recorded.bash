@@ -153,17 +153,19 @@ expect_stores_to_continue() {
 
 # expect_snapshot_to_restore FORMAT: it has the recorded digest, and the restored cluster lists what was listed then.
 expect_snapshot_to_restore() {
-  local index digest
+  local index digest saved
   unpack "$1"
   rm -r "$DIR"/state/*
   read -r index digest < <(tail -n 1 "$FORMATS/$1/digests")
   run muster snapshot inspect "$DIR/last.snapshot"
   expect_match ".*entry +$index of .*digest +$digest.*" "$OUT"
+  saved=$(awk '$1 == "time" { print $2 }' <<<"$OUT")
   muster snapshot restore "$DIR/last.snapshot" --name c1 >restore.out 2>&1 || fail "a restore" "$(cat restore.out)"
   start_controllers
   expect_listings "$1"
   expect 'held after a restore' "$(squeue -h -n later -o %r)" "the reason of a job that waited for its time"
-  local listings='squeue -a -t all -S i -o "%i %j %u %T"; sacct -aP -S 2020-01-01 -o jobid,state,end'
+  # The clock of a copy stands at the snapshot's time, so a job that is eligible later is only listed by the restored cluster.
+  local listings="squeue -a -t all -S i -o '%i %j %u %T'; sacct -aP -S 2020-01-01 -E $saved -o jobid,state,end"
   must muster snapshot try "$DIR/last.snapshot" -- sh -c "$listings"
   expect "$(sh -c "$listings")" "$OUT" "the listings of a copy"
 }
