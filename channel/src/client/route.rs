@@ -24,7 +24,8 @@ use crate::platform::Platform;
 pub const STALL: Duration = Duration::from_millis(600);
 /// More than a jumbo frame of 9,000 bytes holds.
 const PROBE_BYTES: usize = 10_000;
-/// A follower has this head start before the next one is tried too.
+/// The first follower has this head start before the last one is tried too, however many there are. So a command is served as soon by
+/// five controllers as by three.
 const FOLLOWER_HEAD_START: Duration = Duration::from_millis(200);
 /// Longest wait for a further follower when one has not relayed. The leader may be dead, and a silent follower must not delay a failover.
 const AFTER_REFUSAL: Duration = Duration::from_millis(400);
@@ -143,8 +144,9 @@ impl RouteFinder {
         // A follower can lack the link to the leader too, so none of them is waited for alone.
         let (began, mut last_start) = (Instant::now(), Duration::ZERO);
         let mut tries = FuturesUnordered::new();
+        let gaps = u32::try_from(followers.len()).unwrap_or(u32::MAX).saturating_sub(1).max(1);
         for (turn, follower) in (0..).zip(followers) {
-            last_start = FOLLOWER_HEAD_START * turn;
+            last_start = FOLLOWER_HEAD_START * turn / gaps;
             tries.push(self.try_after(last_start, follower, leader));
         }
         let mut wait = Duration::MAX;
