@@ -235,6 +235,28 @@ tests:
             exp_annotations:
               summary: >-
                 n1 is down. "sinfo -R" says why.
+  # n1 stays out during a failover, and n2 goes from FAIL to drained. n3 is repaired in time, and n4 still has jobs.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_node_state{cluster="main",instance="c1",node="n1",state="fail"}', values: 1x30 stale}
+      - {series: 'muster_node_state{cluster="main",instance="c2",node="n1",state="fail"}', values: _x33 1x40}
+      - {series: 'muster_node_state{cluster="main",node="n2",state="fail"}', values: 1x30 stale}
+      - {series: 'muster_node_state{cluster="main",node="n2",state="drained"}', values: _x31 1x40}
+      - {series: 'muster_node_state{cluster="main",node="n3",state="drained"}', values: 1x40 stale}
+      - {series: 'muster_node_state{cluster="main",node="n4",state="draining"}', values: 1x70}
+    alert_rule_test:
+      - {eval_time: 55m, alertname: MusterNodeStaysOut, exp_alerts: []}
+      - eval_time: 65m
+        alertname: MusterNodeStaysOut
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, node: n1}
+            exp_annotations:
+              summary: >-
+                n1 has been drained or FAIL for an hour. "sinfo -R" says why. Repair the node, and resume it.
+          - exp_labels: {cluster: main, severity: warning, node: n2}
+            exp_annotations:
+              summary: >-
+                n2 has been drained or FAIL for an hour. "sinfo -R" says why. Repair the node, and resume it.
   - interval: 1m
     input_series:
       - {series: 'slurm_nodes_noresp{cluster="main"}', values: 2x5 50x40}

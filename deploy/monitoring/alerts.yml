@@ -134,6 +134,14 @@ groups:
         annotations:
           summary: >-
             {{ $labels.node }} is down. "sinfo -R" says why.
+      # An hour leaves time for repair-nodes. Only the leader has these samples, so the range bridges a failover.
+      - alert: MusterNodeStaysOut
+        expr: max by (cluster, node) (max_over_time(muster_node_state{state=~"drained|fail"}[5m]))
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.node }} has been drained or FAIL for an hour. "sinfo -R" says why. Repair the node, and resume it.
       - alert: MusterManyNodesDoNotRespond
         expr: max by (cluster) (slurm_nodes_noresp) / max by (cluster) (slurm_nodes) > 0.1
         for: 5m
