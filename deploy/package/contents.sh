@@ -29,6 +29,7 @@ fill_trees() {
   done
   put muster usr/share/doc/muster/docs "$ROOT/docs/web.png"
   put muster usr/share/muster/examples "$here"/examples/*
+  chmod 755 "$WORK/muster/usr/share/muster/examples/repair-nodes"
   put muster usr/share/muster/monitoring "$ROOT"/deploy/monitoring/*
   install -D -m 644 "$here/logrotate" "$WORK/muster/etc/logrotate.d/muster"
   install -D -m 644 "$here/needrestart.conf" "$WORK/muster/etc/needrestart/conf.d/muster.conf"
