@@ -221,7 +221,7 @@ features! {
     ReservationKeepsOwners = 14, "An update of a reservation is refused if it shuts out the owner of one of its jobs.";
     RequiredReservations = 14, "A partition with `ReqResv` refuses a job that names no reservation.";
     FollowedLimits = 14, "A waiting job follows the flags of its QOS, and without a time limit of its own also `MaxWall` and `MaxTime`.";
-    GrantedValues = 14, "A time limit, size or QOS that an operator gives a job holds against the limits for one job.";
+    GrantedValues = 14, "The time limit, CPUs, memory or QOS that an operator gives a job hold against the limits for one job.";
     CoordinatorsSuspend = 14, "A coordinator can suspend and resume the jobs of the managed accounts.";
     RelativeMinutes = 14, "The flag `Relative` also scales limits of minutes, and at most to 100 %. No job may name such a QOS of a partition.";
     BoundCoordinators = 14, "A coordinator raises no limit, and gives only the QOS that the managed accounts have.";

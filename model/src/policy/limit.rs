@@ -301,10 +301,16 @@ impl<'a> LimitCheck<'a> {
             None => self.measure(job, kind, group),
             Some(name) => self.measure_resource(job, kind, name, group),
         };
+        // As in Slurm, an operator's update is no exception to the limits of nodes, devices or billing.
+        let is_granted = match name {
+            Some(TresName::Cpu) => job.granted.cpus,
+            Some(TresName::Mem) => job.granted.memory,
+            _ => false,
+        };
         let is_over = match kind {
             Kind::MaxWallPerJob if job.granted.time => false,
-            Kind::MaxTresPerJob | Kind::MaxTresPerNode if job.granted.size => false,
-            Kind::MaxTresMinsPerJob if job.granted.time || job.granted.size => false,
+            Kind::MaxTresPerJob | Kind::MaxTresPerNode if is_granted => false,
+            Kind::MaxTresMinsPerJob if job.granted.time || is_granted => false,
             Kind::MinTresPerJob => with_job < limit && !job.may_be_more,
             // A group that has used up its GPUs may still run jobs without any.
             _ => with_job > limit && name.is_none_or(|name| job.tres.amount(name) != 0),

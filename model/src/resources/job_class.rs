@@ -70,8 +70,8 @@ impl JobClass {
         Self { time_limit_s: Some(limit_s), time_max_s: limit_s, ..self.clone() }
     }
 
-    pub(crate) fn granted_key(&self) -> [bool; 3] {
-        [self.granted.time, self.granted.size, self.granted.qos]
+    pub(crate) fn granted_key(&self) -> [bool; 4] {
+        [self.granted.time, self.granted.cpus, self.granted.memory, self.granted.qos]
     }
 
     /// Two classes are equal if their keys are.

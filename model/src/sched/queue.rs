@@ -68,7 +68,7 @@ pub(super) struct Place {
 }
 
 /// Those whose jobs have the same fair share, limits and course: user, account, QOS, first partition, granted values, course.
-type OwnerKey = (u32, String, String, String, [bool; 3], Course);
+type OwnerKey = (u32, String, String, String, [bool; 4], Course);
 
 /// The number of a class in the queue. Jobs whose priority changes with time in another way are in a queue of their own.
 pub(super) fn queue_number(class: u64, course: Course) -> u64 {

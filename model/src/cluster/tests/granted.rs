@@ -1,7 +1,7 @@
 //! An operator's update is an exception to the limits for one job. Its user cannot make or widen one.
 
 use muster_proto::durable::{
-    AssociationSettings, Granted, JobField, JobSpec, JobTarget, LimitKind, NameChanges, RequeueJob, UpdateJob,
+    AssociationSettings, Granted, JobField, JobSpec, JobTarget, LimitKind, NameChanges, RequeueJob, Sharing, UpdateJob,
     command::Body,
 };
 
@@ -65,11 +65,38 @@ fn a_size_of_an_operator_holds_against_the_limit_for_one_job_and_not_that_of_the
 }
 
 #[test]
+fn a_grant_covers_only_the_resource_that_the_operator_has_set() {
+    let mut scene = site();
+    set_limit(&mut scene, "physics", LimitKind::MaxTresPerJob, "cpu", 1);
+    set_limit(&mut scene, "physics", LimitKind::MaxTresPerJob, "mem", 250);
+    let with_memory = |mib| changed(batch(), |spec| spec.request.mem_per_cpu_mib = Some(mib));
+    let [too_wide, too_large, granted] = [2, 1, 1].map(|tasks| scene.submit(job("alice", tasks)));
+    assert!(update(&mut scene, 0, too_wide, JobField::Memory, with_memory(50)));
+    assert!(update(&mut scene, 0, too_large, JobField::Tasks, job("alice", 3)));
+    assert!(update(&mut scene, 0, granted, JobField::Memory, with_memory(300)));
+    assert_eq!(schedule(&mut scene), [granted]);
+}
+
+#[test]
+fn an_owner_cannot_turn_granted_cpus_into_whole_nodes() {
+    let mut scene = site();
+    set_limit(&mut scene, "physics", LimitKind::MaxTresPerJob, "cpu", 1);
+    let [widened, renamed] = [(); 2].map(|()| scene.submit(job("alice", 1)));
+    for sluid in [widened, renamed] {
+        assert!(update(&mut scene, 0, sluid, JobField::Tasks, job("alice", 2)));
+    }
+    let exclusive = changed(batch(), |spec| spec.request.set_sharing(Sharing::Exclusive));
+    assert!(update(&mut scene, ALICE, widened, JobField::Sharing, exclusive));
+    assert!(update(&mut scene, ALICE, renamed, JobField::Name, batch()));
+    assert_eq!(schedule(&mut scene), [renamed]);
+}
+
+#[test]
 fn only_an_operator_gives_a_job_a_qos_that_its_user_lacks() {
     let mut scene = site();
     let qos = Some(NameChanges { replace: true, add: texts("normal"), ..NameChanges::default() });
     set(&mut scene, "physics", AssociationSettings { qos, ..AssociationSettings::default() });
-    let all = Some(Granted { time: true, size: true, qos: true });
+    let all = Some(Granted { time: true, cpus: true, memory: true, qos: true });
     let claimed = changed(with_qos(job("alice", 1), "fast"), |spec| spec.policy.granted = all);
     assert!(matches!(scene.try_submit(claimed), Outcome::Rejected(_)));
     let sluid = scene.submit(job("alice", 1));

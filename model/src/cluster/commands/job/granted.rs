@@ -7,8 +7,8 @@ use crate::cluster::command_result::is_admin;
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
-/// The fields that change what the job counts for.
-const SIZE: [JobField; 9] = [
+/// The fields with which an operator sets the job's CPUs.
+const CPUS: [JobField; 7] = [
     JobField::MinNodes,
     JobField::MaxNodes,
     JobField::Tasks,
@@ -16,8 +16,19 @@ const SIZE: [JobField; 9] = [
     JobField::Cpus,
     JobField::CpusPerTask,
     JobField::MinCpusPerNode,
+];
+
+/// The other fields that can give the job more CPUs or memory.
+const OTHER_SIZES: [JobField; 9] = [
     JobField::Memory,
     JobField::Gres,
+    JobField::Sharing,
+    JobField::RequiredNodes,
+    JobField::Features,
+    JobField::Prefer,
+    JobField::Sockets,
+    JobField::Cores,
+    JobField::Threads,
 ];
 
 impl Cluster {
@@ -32,8 +43,13 @@ impl Cluster {
         if changes.has_time_limit() {
             granted.time = is_operator;
         }
-        if SIZE.into_iter().any(|field| changes.has(field)) {
-            granted.size = is_operator;
+        let sets_cpus = CPUS.into_iter().any(|field| changes.has(field));
+        if is_operator {
+            granted.cpus |= sets_cpus;
+            granted.memory |= changes.has(JobField::Memory);
+        } else if sets_cpus || OTHER_SIZES.into_iter().any(|field| changes.has(field)) {
+            granted.cpus = false;
+            granted.memory = false;
         }
         if changes.has(JobField::Qos) {
             granted.qos = is_operator;
