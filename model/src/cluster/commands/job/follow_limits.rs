@@ -54,7 +54,9 @@ impl Cluster {
         let mut budget = Budget::default();
         let mut of_class = BTreeMap::new();
         for job in self.jobs.after(after).take(LOOKS_MAX) {
-            let class = (job.interned().class_number, follows_limits(job.spec()), job.spec().timing.time_min_s);
+            let timing = &job.spec().timing;
+            let class =
+                (job.interned().class_number, follows_limits(job.spec()), timing.time_min_s, timing.time_limit_s);
             if waits(job) && *of_class.entry(class).or_insert_with(|| self.is_outdated(job)) {
                 if !budget.take(job) {
                     break;
@@ -67,13 +69,18 @@ impl Cluster {
     }
 
     pub(crate) fn follow_limits(&mut self, sluids: &[u64]) -> CommandResult {
-        let mut budget = Budget::default();
-        for sluid in sluids.iter().take(RECORDS_AT_ONCE_MAX) {
-            if self.jobs.get(*sluid).is_some_and(|job| budget.take(job)) {
-                self.follow_limits_of(*sluid);
-            }
-        }
+        self.follow_limits_of_some(sluids.iter().copied());
         self.events.push(Event::ScheduleAgain);
         Ok(Answer { count: sluids.len() as u32, ..done() })
+    }
+
+    /// Changes as many of the jobs as the budget of one command allows. The leader finds the others again.
+    pub(crate) fn follow_limits_of_some(&mut self, sluids: impl Iterator<Item = u64>) {
+        let mut budget = Budget::default();
+        for sluid in sluids.take(RECORDS_AT_ONCE_MAX) {
+            if self.jobs.get(sluid).is_some_and(|job| budget.take(job)) {
+                self.follow_limits_of(sluid);
+            }
+        }
     }
 }

@@ -44,9 +44,7 @@ impl Cluster {
             }
             at += together.len();
         }
-        for (sluid, _) in refused.iter().take(PLACEMENTS_MAX) {
-            self.follow_limits_of(*sluid);
-        }
+        self.follow_limits_of_some(refused.iter().map(|(sluid, _)| *sluid));
         for waiting_job in plan.waiting_jobs.iter().take(WAITING_JOBS_MAX) {
             let components = self.jobs.get(waiting_job.sluid).map(|job| job.components()).unwrap_or_default();
             components.for_each(|sluid| self.note_waiting_job(sluid, waiting_job));
