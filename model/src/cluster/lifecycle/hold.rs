@@ -75,7 +75,11 @@ pub(crate) fn hold_as(row: &mut JobRow, kind: HoldKind) {
     if row.state != JobState::Pending.code() {
         return;
     }
-    (row.eligible_ms, row.accrue_ms) = (0, 0);
+    // The history of a run that is being ended is not written yet. Runs have stored values from level 14 on.
+    if !row.requeue_pending || row.run_values.is_none() {
+        row.eligible_ms = 0;
+    }
+    row.accrue_ms = 0;
     row.reason = u32::from(held_reason(kind).code());
     row.reason_detail.clear();
     clear_plan(row);

@@ -111,3 +111,16 @@ fn a_changed_run_keeps_its_default_memory_and_what_was_tracked() {
     assert_eq!((request.nodes, request.mem_mib, request.default_mem_per_cpu_mib), (1, 100, 100));
     assert_eq!(request.gres_and_licenses, [("license/matlab".to_owned(), 2)].into());
 }
+
+#[test]
+fn a_run_that_is_requeued_and_held_keeps_its_eligible_time() {
+    let mut scene = Scene::up();
+    scene.raise_level();
+    let sluid = scene.run(batch(), &[(0, 1)]);
+    let eligible_ms = scene.job(sluid).row.eligible_ms;
+    let target = Some(muster_proto::durable::JobTarget { sluid, ..Default::default() });
+    scene.client(0, Body::RequeueJob(muster_proto::durable::RequeueJob { target, hold: true, ..Default::default() }));
+    assert_eq!(scene.job(sluid).row.eligible_ms, eligible_ms);
+    scene.released(sluid, 0);
+    assert_eq!(scene.job(sluid).row.eligible_ms, 0);
+}
