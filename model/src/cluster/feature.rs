@@ -228,6 +228,7 @@ features! {
     ReportedDeficits = 14, "What others use of a server's license changes only with a report of that server, or with its count.";
     PreemptedAtLimit = 14, "A job that reaches its time limit within its `GraceTime` is preempted.";
     PreemptionExemptions = 14, "`PreemptExemptTime` of a partition's QOS, `--exclusive=user` and a higher `PriorityTier` protect from preemption.";
+    ReasonsKept = 14, "A node that is FAIL keeps its reason as a drained one does. An unexpected reboot replaces neither.";
 }
 
 impl Feature {

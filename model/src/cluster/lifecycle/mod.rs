@@ -26,6 +26,7 @@ pub(crate) mod lost_result;
 mod mail_events;
 mod next_restart;
 pub(crate) mod node_loss;
+mod node_reason;
 mod own_run;
 mod periods;
 pub(crate) mod reboot;

@@ -35,13 +35,21 @@ impl Cluster {
         Ok(done())
     }
 
-    /// A node that is drained or DOWN keeps its reason.
+    /// Whether the node is FAIL with the reason that its last fault of a GPU has given it.
+    fn is_out_for_gpu(&self, index: u32) -> bool {
+        let Some(node) = self.nodes.get(index).filter(|node| !node.row.drain) else { return false };
+        let last = node.faults().iter().rfind(|fault| fault.kind() == FaultKind::Gpu);
+        last.is_some_and(|fault| fault.detail == node.row.reason)
+    }
+
+    /// A node that is out of service for another reason keeps that.
     fn fail_for_gpu(&mut self, index: u32, why: &str) {
         let now = self.now_ms();
+        let keeps_reason = self.keeps_reason(index) && !self.is_out_for_gpu(index);
         self.note_fault(index, FaultKind::Gpu, why);
         self.edit_node(index, |row| {
             row.fail = true;
-            if !row.drain && row.base() != NodeBase::Down {
+            if !keeps_reason && row.base() != NodeBase::Down {
                 why.clone_into(&mut row.reason);
                 row.reason_uid = 0;
                 row.reason_ms = now;

@@ -49,6 +49,7 @@ impl Cluster {
         let now = self.now_ms();
         let why = if command.why.is_empty() { NOT_RESPONDING } else { &command.why };
         self.note_fault_since(command.node, FaultKind::Silence, "", now.saturating_sub(command.silent_ms));
+        let keeps_reason = self.keeps_reason(command.node);
         self.edit_node(command.node, |row| {
             row.not_responding = true;
             let is_early = command.early_ms != 0 && row.base() != NodeBase::Down;
@@ -57,7 +58,7 @@ impl Cluster {
             }
             if row.base() != NodeBase::Down {
                 row.set_base(NodeBase::Down);
-                if row.reason.is_empty() || !row.drain {
+                if row.reason.is_empty() || !keeps_reason {
                     why.clone_into(&mut row.reason);
                     row.reason_uid = 0;
                     row.reason_ms = now;
@@ -108,10 +109,12 @@ impl Cluster {
     fn return_to_service(&mut self, index: u32) {
         let service = self.settings().map_or(0, |settings| settings.return_to_service);
         let now = self.now_ms();
+        let keeps_reason = self.keeps_reason(index);
         self.edit_node(index, |row| {
-            if row.base() == NodeBase::Down && !is_down_for_reboot(row) && returns_to_service(row, service, now) {
+            let returns = returns_to_service(row, service, now, keeps_reason);
+            if row.base() == NodeBase::Down && !is_down_for_reboot(row) && returns {
                 row.set_base(NodeBase::Up);
-                if !row.drain {
+                if !keeps_reason {
                     clear_reason(row);
                 }
             }
@@ -151,6 +154,7 @@ impl Cluster {
             if self.has(Feature::LossBehindDrain) {
                 self.uncover_loss(index);
             }
+            self.uncover_failure(index);
             self.events.push(Event::ScheduleAgain);
         }
     }
@@ -162,10 +166,13 @@ impl Cluster {
         let Some(loss) = cause.filter(|fault| fault.kind() == FaultKind::Silence) else { return };
         let lost_ms = loss.at_ms;
         let answers = node.is_reachable() && !node.row.fencing;
-        self.edit_node(index, |row| {
-            NOT_RESPONDING.clone_into(&mut row.reason);
-            row.reason_ms = lost_ms;
-        });
+        self.uncover_failure(index);
+        if !self.keeps_reason(index) {
+            self.edit_node(index, |row| {
+                NOT_RESPONDING.clone_into(&mut row.reason);
+                row.reason_ms = lost_ms;
+            });
+        }
         if answers {
             self.return_to_service(index);
         }
@@ -174,8 +181,8 @@ impl Cluster {
 
 /// Whether a DOWN node that answers again is put back into service. `service` is `ReturnToService`. If the node was lost early
 /// for the sake of its jobs, it returns as long as `SlurmdTimeout` would not have set it DOWN.
-pub(super) fn returns_to_service(row: &NodeRow, service: u8, now_ms: u64) -> bool {
+pub(super) fn returns_to_service(row: &NodeRow, service: u8, now_ms: u64, keeps_reason: bool) -> bool {
     let is_in_time = row.fault_record.as_ref().is_some_and(|record| now_ms < record.returns_until_ms);
-    let was_lost = row.reason == NOT_RESPONDING || (is_in_time && row.drain);
+    let was_lost = row.reason == NOT_RESPONDING || (is_in_time && keeps_reason);
     service == 2 || (was_lost && (service == 1 || is_in_time))
 }

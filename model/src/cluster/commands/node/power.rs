@@ -142,9 +142,10 @@ impl Cluster {
         let (call, now) =
             (self.call_power(Kind::Suspend, program, nodes, PowerTimes::suspend_timeout_s), self.now_ms());
         for index in nodes.iter().copied() {
+            let keeps_reason = self.keeps_reason(index);
             self.edit_node(index, |row| {
                 row.power.get_or_insert_default().call = call;
-                if row.base() != NodeBase::Down && !row.drain {
+                if row.base() != NodeBase::Down && !keeps_reason {
                     (row.reason, row.reason_uid, row.reason_ms) = (RESUME_TIMED_OUT.to_owned(), 0, now);
                 }
                 row.set_base(NodeBase::Down);

@@ -266,6 +266,8 @@ impl Cluster {
     fn bring_up(&mut self, index: u32, first: bool, rebooted: bool) {
         let service = self.settings().map_or(0, |settings| settings.return_to_service);
         let now = self.now_ms();
+        let keeps_reason = self.keeps_reason(index);
+        let keeps_reason_at_reboot = self.keeps_reason_at_reboot(index);
         self.edit_node(index, |row| {
             if rebooted && let Some(record) = &mut row.fault_record {
                 record.returns_until_ms = 0;
@@ -273,17 +275,19 @@ impl Cluster {
             match row.base() {
                 NodeBase::Unknown | NodeBase::Future => row.set_base(NodeBase::Up),
                 NodeBase::Down if is_down_for_reboot(row) => {}
-                NodeBase::Down if returns_to_service(row, service, now) => {
+                NodeBase::Down if returns_to_service(row, service, now, keeps_reason) => {
                     row.set_base(NodeBase::Up);
-                    if !row.drain {
+                    if !keeps_reason {
                         clear_reason(row);
                     }
                 }
                 NodeBase::Up if rebooted && !first && service != 2 => {
                     row.set_base(NodeBase::Down);
-                    "Node unexpectedly rebooted".clone_into(&mut row.reason);
-                    row.reason_ms = now;
-                    row.reason_uid = 0;
+                    if !keeps_reason_at_reboot {
+                        "Node unexpectedly rebooted".clone_into(&mut row.reason);
+                        row.reason_ms = now;
+                        row.reason_uid = 0;
+                    }
                 }
                 NodeBase::Up | NodeBase::Down => {}
             }

@@ -241,6 +241,7 @@ impl Cluster {
             Some(NodeUpdate::Down) => self.fail_jobs_on(index),
             Some(NodeUpdate::Fail) => self.leave_failing_node(index),
             Some(NodeUpdate::Drain) => self.stay_on_node(index),
+            Some(NodeUpdate::Undrain) => self.uncover_failure(index),
             Some(NodeUpdate::Resume | NodeUpdate::Idle) => {
                 self.stay_on_node(index);
                 self.resume_power(index);

@@ -4,6 +4,7 @@ mod automation;
 mod bad_nodes;
 mod kept_nodes;
 mod launch_pauses;
+mod node_reasons;
 mod patience;
 mod restarts;
 mod verdict;
