@@ -125,10 +125,11 @@ interface GaugeProps {
   /** Why `part` is null. */
   missing?: string;
   href?: string;
+  children?: Children;
 }
 
 /** A tile that shows a part of a whole. */
-export function Gauge({ part, whole, format, missing = "Not measured", ...tile }: GaugeProps) {
+export function Gauge({ part, whole, format, missing = "Not measured", children, ...tile }: GaugeProps) {
   return (
     <Tile
       {...tile}
@@ -140,6 +141,7 @@ export function Gauge({ part, whole, format, missing = "Not measured", ...tile }
     >
       {part === null ? <small>{missing}</small> : <Meter part={part} whole={whole} />}
       {whole === Infinity && <small>No limit</small>}
+      {children}
     </Tile>
   );
 }

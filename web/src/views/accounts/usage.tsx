@@ -12,6 +12,7 @@ import { hoursOf, isAccounted, resourceName } from "../../parts/resources";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
 import { Budgets } from "./limits";
+import { UNTRACKED_GPUS, useMainResource } from "./main-resource";
 
 /** An account with all accounts below it, or a user in one account. */
 interface Row {
@@ -46,19 +47,23 @@ const CHART_DAYS_MAX = 98;
 const lineageOf = (it: AccountUsage) => it.lineage ?? [it.account];
 const periodOf = (lengthS: number) => (lengthS > 3 * DAY_S ? "day" : "hour");
 
-/** Asks nothing for a period that is too long for a chart. */
-export function useUsage(since: number, until?: number, tres?: string) {
+/** Asks nothing without a resource, or for a period that is too long for a chart. */
+export function useUsage(tres: string | undefined, since: number, until?: number) {
   const lengthS = (until ?? now.peek()) - since;
   const path = muster("usage", { since, until, period: periodOf(lengthS), tres });
-  return useQuery<Report>(lengthS > 0 && lengthS <= CHART_DAYS_MAX * DAY_S && path, "seldom");
+  return useQuery<Report>(tres !== undefined && lengthS > 0 && lengthS <= CHART_DAYS_MAX * DAY_S && path, "seldom");
 }
 
 export function Usage() {
   const { since, until, first, last } = chosenPeriod(DEFAULT_DAYS);
-  const path = muster("usage/tree", { since, until, tres: parameter("tres") });
+  const main = useMainResource();
+  const wanted = parameter("tres") || main?.tres;
+  const path = wanted !== undefined && muster("usage/tree", { since, until, tres: wanted });
   const tree = useQuery<{ tres: string; tracked_tres: string[]; rows: Row[] }>(path, "seldom");
-  const chart = useUsage(since, until, parameter("tres"));
+  const chart = useUsage(wanted, since, until);
   const { tracked_tres = [], tres = "cpu" } = tree.data ?? {};
+  // A link may also name the default.
+  const optionOf = (name: string) => (name === main?.tres && name !== parameter("tres") ? "" : name);
   const rows = below(tree.data?.rows ?? [], parameter("account"));
   const chosen = parameter("account").toLowerCase();
   const accounts = chart.data?.accounts.filter((it) => !chosen || lineageOf(it).includes(chosen)) ?? [];
@@ -91,17 +96,21 @@ export function Usage() {
         <Select
           name="tres"
           label="Resource"
-          options={tracked_tres.filter(isAccounted).map((name) => [name === "cpu" ? "" : name, resourceName(name)])}
+          options={tracked_tres.filter(isAccounted).map((name) => [optionOf(name), resourceName(name)])}
         />
         <PeriodChoice defaultDays={DEFAULT_DAYS} />
         <Export name={`usage-${first}-to-${last}`} columns={exported} rows={() => rows} />
       </Heading>
+      {main?.hasUntrackedGpus && <p class="note grey">{UNTRACKED_GPUS}</p>}
       <Budgets />
       <Card title="By account and user" aside={`${first} to ${last}. An account includes its sub-accounts`}>
         <Loaded query={tree}>{() => <Table columns={columns} rows={rows} empty={NO_USAGE} />}</Loaded>
       </Card>
       {chart.data && accounts.length > 0 && (
-        <Card title={`${hoursOf(tres)} per ${periodOf(until - since)}`} aside="An account includes its sub-accounts">
+        <Card
+          title={`${hoursOf(chart.data.tres)} per ${periodOf(until - since)}`}
+          aside="An account includes its sub-accounts"
+        >
           <UsageChart report={{ ...chart.data, accounts }} height={260} />
         </Card>
       )}

@@ -1,13 +1,14 @@
 // The cluster at a glance.
-import { count, now } from "../../parts/format";
+import { count } from "../../parts/format";
 import { Card, Heading, Loaded, Tile } from "../../parts/layout";
 import { link } from "../../parts/route";
-import { UsageChart, useUsage } from "../accounts/usage";
 import { MapLegend, NodeMap, pitchFor } from "../nodes/map";
 import { Allocation, useNodes } from "../nodes/node";
 import { Attention } from "./attention";
 import { countIn, useCensus } from "./census";
 import { useEnded } from "./ended";
+import { InUse } from "./in-use";
+import { Maintenance } from "./maintenance";
 import { OwnJobs } from "./own-jobs";
 import { Partitions } from "./partitions";
 import { QueueChart, Reasons } from "./queue";
@@ -29,6 +30,7 @@ export function Dashboard() {
           Submit a job
         </a>
       </Heading>
+      <Maintenance />
       <div class="tiles">
         {tile("Running jobs", "RUNNING")}
         {tile("Pending jobs", "PENDING")}
@@ -49,11 +51,7 @@ export function Dashboard() {
         <Card title="Needs attention">
           <Attention ended={ended} nodes={nodes} census={census.data} />
         </Card>
-        <Card title="CPUs in use, by account" aside="Last two days">
-          <Loaded query={useUsage(Math.floor(now.peek() / 3600 - 48) * 3600)}>
-            {(report) => <UsageChart report={report} />}
-          </Loaded>
-        </Card>
+        <InUse />
         <Card title="Queue" aside="Last day">
           <Loaded query={census}>{() => <QueueChart />}</Loaded>
         </Card>

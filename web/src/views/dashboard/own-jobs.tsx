@@ -10,14 +10,21 @@ import { PAST_COLUMNS, type PastJob } from "../jobs/history";
 import { COLUMNS, type Job, JOB_FIELDS } from "../jobs/job";
 import { OWN_JOBS_MAX } from "./ended";
 
-const OWN_COLUMNS = (["id", "name", "state", "cpus", "start", "where"] as const).map((key): Column<Job | PastJob> => {
+const KEYS = ["id", "name", "state", "gpus", "cpus", "start", "where"] as const;
+
+function ownColumn(key: (typeof KEYS)[number]): Column<Job | PastJob> {
   const [queued, past] = [COLUMNS[key], PAST_COLUMNS[key]];
   return {
     ...queued,
     value: undefined,
     show: (job) => ("job_state" in job ? (queued.show ?? queued.value)?.(job) : (past.show ?? past.value)?.(job)),
   };
-});
+}
+
+const WITH_GPUS = KEYS.map(ownColumn);
+const WITHOUT_GPUS = KEYS.filter((key) => key !== "gpus").map(ownColumn);
+const gpusOf = (job: Job | PastJob) =>
+  "job_state" in job ? COLUMNS.gpus.value?.(job) : PAST_COLUMNS.gpus.value?.(job);
 
 /** It is left out for a user without jobs. */
 export function OwnJobs({ ended }: { ended: PastJob[] }) {
@@ -34,7 +41,7 @@ export function OwnJobs({ ended }: { ended: PastJob[] }) {
   );
   return (
     <Card title="My newest jobs" aside={links}>
-      <Table columns={OWN_COLUMNS} rows={jobs} empty="" />
+      <Table columns={jobs.some(gpusOf) ? WITH_GPUS : WITHOUT_GPUS} rows={jobs} empty="" />
     </Card>
   );
 }

@@ -2,12 +2,12 @@
 import { slurm } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { type Column, linked, MINOR, number } from "../../parts/column";
-import { count, minutes, sum } from "../../parts/format";
+import { count, minutes, NONE, percent, plural, sum } from "../../parts/format";
 import { Badge, Loaded, Meter } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
 import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
-import { freeGpus, gpuCount, type Node } from "../nodes/node";
+import { cpuLoad, freeGpus, gpuLoad, hasGpus, type Load, type Node } from "../nodes/node";
 import { type Census, countIn } from "./census";
 
 interface Partition {
@@ -20,13 +20,13 @@ interface Partition {
 export function Partitions({ nodes = [], census }: { nodes?: Node[]; census?: Census }) {
   const query = useQuery<{ partitions: Partition[] }>(slurm("partitions"), "often");
   const members = groupBy(nodes, (node) => node.partitions);
-  const cpus = ({ name }: Partition, key: "cpus" | "alloc_cpus") => sum(members.get(name) ?? [], (node) => node[key]);
+  const nodesOf = ({ name }: Partition) => members.get(name) ?? [];
   const jobs = ({ name }: Partition) => census?.filter((it) => it.partitions.includes(name));
-  const gpus = ({ name }: Partition) => (
-    <a href={link("nodes", { by: "table", gpu: "*", search: name })}>
-      {count(sum(members.get(name) ?? [], (it) => freeGpus(it)))}
-    </a>
-  );
+  const gpus = (partition: Partition) => {
+    if (!nodesOf(partition).some(hasGpus)) return NONE;
+    const free = sum(nodesOf(partition), (it) => freeGpus(it));
+    return <a href={link("nodes", { by: "table", gpu: "*", search: partition.name })}>{count(free)}</a>;
+  };
   const badge = (state: string) => <Badge tone={state === "UP" ? "green" : "amber"} text={state} />;
   const columns: Column<Partition>[] = [
     linked(
@@ -39,18 +39,26 @@ export function Partitions({ nodes = [], census }: { nodes?: Node[]; census?: Ce
     number("Time limit", (it) => it.maximums.time, minutes, MINOR),
     number("Running", (it) => countIn(jobs(it), "RUNNING")),
     number("Pending", (it) => countIn(jobs(it), "PENDING")),
-    ...(nodes.some((node) => node.gres && gpuCount(node.gres))
-      ? [{ title: "Free GPUs", show: gpus, isNumber: true }]
-      : []),
-    {
-      title: "CPUs allocated",
-      show: (it) => <Meter part={cpus(it, "alloc_cpus")} whole={cpus(it, "cpus")} />,
-      ...MINOR,
-    },
+    ...(nodes.some(hasGpus) ? [{ title: "Free GPUs", show: gpus, isNumber: true }] : []),
+    { title: "Allocated", show: (it) => loadsOf(nodesOf(it)).map((load) => <LoadBar {...load} />), ...MINOR },
   ];
   return (
     <Loaded query={query}>
       {({ partitions }) => <Table columns={columns} rows={partitions} empty="There are no partitions." />}
     </Loaded>
+  );
+}
+
+/** A partition that has nodes with GPUs and nodes without gets both bars. */
+function loadsOf(nodes: Node[]): Load[] {
+  if (!nodes.some(hasGpus)) return [cpuLoad(nodes)];
+  return nodes.every(hasGpus) ? [gpuLoad(nodes)] : [gpuLoad(nodes), cpuLoad(nodes)];
+}
+
+function LoadBar({ unit, total, allocated, outOfService }: Load) {
+  return (
+    <div class="load" title={`${count(allocated)} allocated, ${count(outOfService)} out of service`}>
+      <Meter part={allocated} whole={total} text={`${percent(allocated, total)} of ${plural(total, unit)}`} />
+    </div>
   );
 }

@@ -2,7 +2,7 @@
 import { date, EXTRA, linked, MINOR, number, text } from "../../parts/column";
 import { count, duration, mebibytes, minutes, now } from "../../parts/format";
 import { Badge } from "../../parts/layout";
-import { mibOf } from "../../parts/resources";
+import { gpusInTres, mibOf } from "../../parts/resources";
 import { link } from "../../parts/route";
 import type { Tone } from "../../parts/theme";
 
@@ -19,7 +19,13 @@ export interface Job {
   state_reason: string;
   nodes: string;
   cpus: number;
+  node_count: number | null;
+  tasks: number | null;
   tres_req_str: string;
+  tres_alloc_str: string;
+  tres_per_job: string;
+  tres_per_node: string;
+  tres_per_task: string;
   priority: number | null;
   start_time: number | null;
   end_time: number | null;
@@ -28,7 +34,8 @@ export interface Job {
 
 export const JOB_FIELDS =
   "job_id,array_job_id,array_task_id,array_task_string,name,user_name,account,partition," +
-  "job_state,state_reason,nodes,cpus,tres_req_str,priority,start_time,end_time,time_limit";
+  "job_state,state_reason,nodes,cpus,node_count,tasks,priority,start_time,end_time,time_limit," +
+  "tres_req_str,tres_alloc_str,tres_per_job,tres_per_node,tres_per_task";
 
 export const FAILURES = ["FAILED", "TIMEOUT", "NODE_FAIL", "OUT_OF_MEMORY", "BOOT_FAIL", "DEADLINE"];
 export const ACTIVE = ["PENDING", "RUNNING", "SUSPENDED"];
@@ -45,7 +52,18 @@ export const isIn = (job: Job, ...states: string[]) => job.job_state.some((state
 export const idOf = (job: Job) =>
   job.array_task_id === null ? `${job.job_id}` : `${job.array_job_id}_${job.array_task_id}`;
 export const labelOf = (job: Job) => (job.array_task_string ? `${job.job_id}_[${job.array_task_string}]` : idOf(job));
-const gpusOf = (job: Job) => Number(/gres\/gpu[^=]*=(\d+)/.exec(job.tres_req_str)?.[1]) || null;
+
+/** The first two lists have GPUs only if AccountingStorageTRES names them. Otherwise the job's options tell. */
+function gpusOf(job: Job) {
+  const counts = [
+    gpusInTres(job.tres_alloc_str),
+    gpusInTres(job.tres_req_str),
+    gpusInTres(job.tres_per_job),
+    gpusInTres(job.tres_per_node) * (job.node_count ?? 1),
+    gpusInTres(job.tres_per_task) * (job.tasks ?? 1),
+  ];
+  return counts.find(Boolean) ?? null;
+}
 
 function elapsedOf(job: Job) {
   if (isIn(job, "PENDING") || !job.start_time) return null;

@@ -3,11 +3,12 @@ import { useComputed } from "@preact/signals";
 import { type Parameters, slurm } from "../../api/paths";
 import { type Column, MINOR, text } from "../../parts/column";
 import { filtersOf, Search, Select, Tabs } from "../../parts/filters";
-import { clock, day, now, time } from "../../parts/format";
+import { clock, day, now, sum, time } from "../../parts/format";
 import { Card, Heading, Loaded } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
+import { useGpuPresence } from "../nodes/node";
 import { type Reservation, useReservations } from "../nodes/reservations";
 import { COLUMNS, isIn, type Job, JOB_FIELDS } from "./job";
 import { OwnerTabs } from "./list";
@@ -36,16 +37,14 @@ export function Timeline() {
     ...filtersOf({ state: "job_state=", user: "user_name=", partition: "partition=" }),
   ];
   const path = (page: Parameters) => slurm("jobs", { fields: JOB_FIELDS, filter, ...page });
-  const jobColumns = [
-    COLUMNS.id,
-    { ...COLUMNS.name, ...MINOR, width: 10 },
-    COLUMNS.user,
-    COLUMNS.cpus,
-    barColumn(axis, jobBar),
-  ];
+  const gpus = useGpuPresence(parameter("partition"));
+  const sizes = gpus === "present" || gpus === "unknown" ? [COLUMNS.gpus, COLUMNS.cpus] : [COLUMNS.cpus];
+  const details = [{ ...COLUMNS.name, ...MINOR, width: 10 }, COLUMNS.user, ...sizes];
+  const jobColumns = [COLUMNS.id, ...details, barColumn(axis, jobBar)];
+  // The axes of both tables begin at the same place.
   const reservationColumns: Column<Reservation>[] = [
     text("Name", (it) => it.name, { width: 6.5 }),
-    text("Nodes", (it) => it.node_list, { ...MINOR, width: 19 }),
+    text("Nodes", (it) => it.node_list, { ...MINOR, width: sum(details, (it) => it.width ?? 0) }),
     barColumn(axis, (it) => ({ start: it.start_time, end: it.end_time, label: "Reserved", style: "violet" })),
   ];
   return (

@@ -14,11 +14,13 @@ import { Table } from "../../parts/table";
 import { DrainActions, NodeActions } from "./actions";
 import { MapLegend, NodeMap, pitchFor } from "./map";
 import {
+  allocatedGpus,
   conditionOf,
   CONDITIONS,
   freeGpus,
   gpuCount,
   gpusIn,
+  hasGpus,
   isResumable,
   type Node,
   NodeState,
@@ -40,7 +42,7 @@ const STATES = CONDITIONS.map(({ name }): [string, string] => [name, capitalized
 const ANY_TYPE = "*";
 const typesOf = (node: Node) => gpusIn(node.gres).flatMap((it) => it.type || []);
 
-const COLUMNS: Column<Node>[] = [
+const NAME_AND_STATE: Column<Node>[] = [
   linked(
     "Node",
     (node) => node.name,
@@ -48,17 +50,32 @@ const COLUMNS: Column<Node>[] = [
     { width: 7 },
   ),
   text("State", (node) => node.state.join("+"), { show: (node) => <NodeState node={node} />, width: 10 }),
-  text("CPUs allocated", (node) => node.alloc_cpus, {
-    show: (node) => <Meter part={node.alloc_cpus} whole={node.cpus} />,
-    width: 7.5,
-  }),
+];
+const CPUS_ALLOCATED = text<Node>("CPUs allocated", (node) => node.alloc_cpus, {
+  show: (node) => <Meter part={node.alloc_cpus} whole={node.cpus} />,
+  width: 7.5,
+});
+const SIZE: Column<Node>[] = [
   number("CPUs", (node) => node.cpus, count, { ...MINOR, width: 3.5 }),
   number("Memory", (node) => node.real_memory, mebibytes, { ...MINOR, width: 5.5 }),
-  number("GPUs", (node) => gpuCount(node.gres) || null, count, { ...MINOR, width: 3.5 }),
-  number("Free GPUs", (node) => (gpuCount(node.gres) ? freeGpus(node) : null), count, { width: 5 }),
-  text("GPU type", (node) => typesOf(node).join(", "), { ...MINOR, width: 5.5 }),
+];
+const PARTITIONS_AND_REASON: Column<Node>[] = [
   text("Partitions", (node) => node.partitions.join(", "), { ...MINOR, width: 7 }),
   text("Reason", (node) => node.reason, MINOR),
+];
+const CPU_SITE_COLUMNS = [...NAME_AND_STATE, CPUS_ALLOCATED, ...SIZE, ...PARTITIONS_AND_REASON];
+const GPU_SITE_COLUMNS: Column<Node>[] = [
+  ...NAME_AND_STATE,
+  text("GPUs allocated", (node) => (hasGpus(node) ? allocatedGpus(node) : null), {
+    show: (node) => <Meter part={allocatedGpus(node)} whole={gpuCount(node.gres)} />,
+    width: 7.5,
+  }),
+  { ...CPUS_ALLOCATED, ...MINOR },
+  ...SIZE,
+  number("GPUs", (node) => gpuCount(node.gres) || null, count, { ...MINOR, width: 3.5 }),
+  number("Free GPUs", (node) => (hasGpus(node) ? freeGpus(node) : null), count, { width: 5 }),
+  text("GPU type", (node) => typesOf(node).join(", "), { ...MINOR, width: 5.5 }),
+  ...PARTITIONS_AND_REASON,
 ];
 
 export function Nodes() {
@@ -82,11 +99,12 @@ export function Nodes() {
       hasHost(search, node.name));
   const nodes = all.filter(matches);
   const resumable = all.filter(isResumable);
+  const columns = all.some(hasGpus) ? GPU_SITE_COLUMNS : CPU_SITE_COLUMNS;
   return (
     <>
       <Heading title="Nodes">
         {may("manage_nodes") && <NodeActions canResume={resumable.length > 0} />}
-        <Export name="nodes" columns={COLUMNS} rows={() => nodes} />
+        <Export name="nodes" columns={columns} rows={() => nodes} />
       </Heading>
       <div class="row filters">
         <Tabs
@@ -109,7 +127,7 @@ export function Nodes() {
         {() =>
           parameter("by") === "table" ? (
             <Card>
-              <Table columns={COLUMNS} rows={nodes} empty={NO_MATCH} />
+              <Table columns={columns} rows={nodes} empty={NO_MATCH} />
             </Card>
           ) : (
             <Groups
@@ -127,7 +145,7 @@ export function Nodes() {
 
 /** Each choice says how many GPUs are free now. */
 function FreeGpus({ nodes }: { nodes: Node[] }) {
-  const withGpus = nodes.filter((node) => node.gres && gpuCount(node.gres) > 0);
+  const withGpus = nodes.filter(hasGpus);
   if (!withGpus.length) return null;
   const option = (type?: string): [string, string] => [
     type ?? ANY_TYPE,

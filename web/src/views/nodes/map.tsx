@@ -5,7 +5,7 @@ import { useWidth } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
 import { link } from "../../parts/route";
 import { colour, theme } from "../../parts/theme";
-import { conditionOf, CONDITIONS, fullness, gpuCount, type Node } from "./node";
+import { allocatedGpus, conditionOf, CONDITIONS, fullness, gpuCount, type Node } from "./node";
 
 /** `pitch` is the distance between squares in CSS pixels. */
 interface MapProps {
@@ -87,8 +87,9 @@ export function MapLegend({ nodes }: { nodes: Node[] }) {
   );
 }
 
-function describe({ name, state, alloc_cpus, cpus, gres, gres_used, reason }: Node) {
-  const gpus = gpuCount(gres) ? `, ${gpuCount(gres_used)} of ${gpuCount(gres)} GPUs` : "";
+function describe(node: Node) {
+  const { name, state, alloc_cpus, cpus, gres, reason } = node;
+  const gpus = gpuCount(gres) ? `, ${allocatedGpus(node)} of ${gpuCount(gres)} GPUs` : "";
   return `${name}: ${capitalized(state.join(", "))}\n${alloc_cpus} of ${cpus} CPUs${gpus}\n${reason}`;
 }
 

@@ -13,6 +13,7 @@ import { Table } from "../../parts/table";
 export interface Reservation {
   name: string;
   node_list: string;
+  node_count: number;
   start_time: number;
   end_time: number;
   users: string;
