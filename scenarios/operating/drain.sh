@@ -38,3 +38,7 @@ mount --bind boot_id /proc/sys/kernel/random/boot_id
 restart_node n1
 restart_node n2
 await 30 'idle none,down repair : reboot complete' eval 'sinfo -hN -n "n[1-2]" -o "%T %E" | paste -sd,'
+
+# A health check calls scontrol without a shell, so the quotes that scontrol(1) asks for arrive.
+must scontrol update NodeName=n1 State=DRAIN 'Reason="[check] "GPU" is busy"'
+expect '[check] "GPU" is busy' "$(sinfo -h -n n1 -o %E | head -1)" "a reason in double quotes"

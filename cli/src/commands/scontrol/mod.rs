@@ -147,6 +147,12 @@ fn is_this_host(name: &str) -> bool {
     name == host || Some(name) == host.split('.').next()
 }
 
+/// As in Slurm, the reason of a node loses one double quote at its start, and one at its end.
+fn unquoted(reason: &str) -> &str {
+    let reason = reason.strip_prefix('"').unwrap_or(reason);
+    reason.strip_suffix('"').unwrap_or(reason)
+}
+
 /// Asks; the outcome of a change may be unknown.
 async fn ask(reach: &Reach, body: request::Body) -> Result<reply::Body, Refusal> {
     reach.client.call(body).await.map_err(|error| Refusal::of(&error, "whether it was done"))

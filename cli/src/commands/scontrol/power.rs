@@ -14,7 +14,7 @@ pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     let mut update = UpdateNode::default();
     for (key, value) in pairs.iter().filter_map(|pair| pair.split_once('=')) {
         match key.to_ascii_lowercase().as_str() {
-            "reason" => update.reason = Some(value.trim_matches('"').to_owned()),
+            "reason" => update.reason = Some(super::unquoted(value).to_owned()),
             "action" if !value.is_empty() => value.clone_into(&mut update.power_action),
             _ => return control.fail(USAGE),
         }

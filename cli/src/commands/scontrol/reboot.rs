@@ -41,7 +41,7 @@ fn read(words: &[String]) -> Result<RebootNodes, String> {
             ("asap", None) => reboot.asap = true,
             ("force", None) => return Err("reboot FORCE: not supported by this version".to_owned()),
             ("action", Some(_)) => return Err("reboot Action: not supported by this version".to_owned()),
-            ("reason", Some(reason)) => reason.clone_into(&mut reboot.reason),
+            ("reason", Some(reason)) => super::unquoted(reason).clone_into(&mut reboot.reason),
             ("nextstate", Some(state)) => {
                 let next = Next::from_str_name(&state.to_ascii_uppercase()).filter(|next| *next != Next::Unchanged);
                 reboot.set_next(next.ok_or_else(|| format!("Invalid state: {state}\nValid states: DOWN, RESUME"))?);

@@ -7,7 +7,7 @@ use muster_dialect::{abbreviation, errno};
 use muster_proto::durable::UpdateNode;
 use muster_proto::wire::request;
 
-use super::super::{Control, change};
+use super::super::{Control, change, unquoted};
 use super::{Pair, check_selector, unsupported};
 use crate::connect::block_on;
 
@@ -46,7 +46,7 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
                 update.state = abbreviation::complete(STATES, &pair.value).unwrap_or_else(|| pair.value.clone());
                 state_word = &pair.word;
             }
-            "reason" => update.reason = value(),
+            "reason" => update.reason = Some(unquoted(&pair.value).to_owned()),
             "resumeafter" => match pair.value.parse().ok().or((pair.value == "-1").then_some(u32::MAX)) {
                 Some(after_s) => update.resume_after_s = Some(after_s),
                 None => return control.fail(&format!("scontrol: error: Invalid value {} for ResumeAfter", pair.word)),
