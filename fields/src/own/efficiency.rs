@@ -1,6 +1,6 @@
 //! What jobs have used of what they were given. `seff` and the web page both say this.
 
-use muster_dialect::tres::GPU;
+use muster_dialect::tres::{GPU, TresList, TresName};
 use muster_proto::durable::{Attempt, Profile, StepProgress};
 use muster_proto::measures::cpu_ms;
 
@@ -71,8 +71,29 @@ fn attempt_of_run(job: &Job) -> Option<&Attempt> {
 }
 
 pub(super) fn gpus(job: &Job) -> u64 {
+    if is_imported(job) {
+        return gpus_in(&job.info.tres);
+    }
     let nodes = attempt_of_run(job).and_then(|it| it.allocation.as_ref()).into_iter().flat_map(|it| &it.nodes);
     nodes.flat_map(|node| &node.gres).filter(|gres| gres.name == GPU).map(|gres| gres.count).sum()
+}
+
+/// An imported run has its nodes and resources only as text.
+pub(super) fn is_imported(job: &Job) -> bool {
+    attempt_of_run(job).and_then(|it| it.allocation.as_ref()).is_some_and(|it| it.nodes.is_empty())
+}
+
+/// The GPUs in a list of TRES. A site may track them as a whole, by their types, or both.
+pub(super) fn gpus_in(tres: &str) -> u64 {
+    let mut of_types = 0;
+    for (resource, count) in TresList::parse(tres).unwrap_or_default().0 {
+        match resource {
+            TresName::Gres { name, kind: None } if name == GPU => return count,
+            TresName::Gres { name, .. } if name == GPU => of_types += count,
+            _ => {}
+        }
+    }
+    of_types
 }
 
 /// A node that has failed reports nothing.
@@ -83,4 +104,25 @@ pub(super) fn used_cpu_ms(job: &Job) -> Option<u64> {
 
 fn steps(job: &Job) -> impl Iterator<Item = &StepProgress> {
     job.info.steps.iter().filter_map(|info| info.step.as_ref()?.progress.as_ref())
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_dialect::state::JobState;
+    use muster_proto::durable::Allocation;
+
+    use super::super::testing::ended;
+    use super::*;
+
+    #[test]
+    fn an_imported_run_has_the_gpus_of_its_tres() {
+        let cases = [("cpu=4,gres/gpu:a100=2,gres/gpu=3", 3), ("gres/gpu:a100=2,gres/gpu:h100=4", 6), ("cpu=4", 0)];
+        for (tres, count) in cases {
+            let job = ended(JobState::Completed, |job| {
+                job.row.attempts[0].allocation = Some(Allocation::default());
+                job.info.tres = tres.to_owned();
+            });
+            assert_eq!(gpus(&job), count, "{tres}");
+        }
+    }
 }
