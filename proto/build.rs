@@ -79,6 +79,7 @@ fn main() {
         .boxed(".muster.durable.Attempt.profile")
         .boxed(".muster.durable.Attempt.launch_error")
         .boxed(".muster.durable.Attempt.idle_gpus")
+        .boxed(".muster.durable.Attempt.early_end")
         .boxed(".muster.durable.RecordReleased.profile")
         .boxed(".muster.durable.StepProgress.first_failure")
         .boxed(".muster.durable.StepExit.first_failure")

@@ -14,6 +14,7 @@ mod value;
 
 pub mod accounts;
 pub mod completion;
+pub mod early_end;
 pub mod interruption;
 pub mod json;
 mod note;

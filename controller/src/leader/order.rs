@@ -10,6 +10,7 @@ use muster_dialect::binding::DefaultBind;
 use muster_dialect::step::StepId;
 use muster_dialect::tres::{GPU, MPS, is_part_of_gpu};
 use muster_dialect::{cpus_per_node, hostlist};
+use muster_fields::early_end;
 use muster_fields::interruption::{self, story};
 use muster_model::cluster::dispatch::{NodeOrder, launched_when_prepared};
 use muster_model::cluster::{BlobKey, Cluster, Feature, Job, began_ms};
@@ -92,7 +93,8 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
             let row = &cluster.jobs.get(sluid)?.row;
             let (wait_status, derived_exit) = (row.exit_status, row.derived_exit);
             let notice = row.attempts.last().and_then(notice_of_end).unwrap_or_default();
-            let end = EndAttempt { cause: cause.into(), kill_wait_s, wait_status, derived_exit, notice };
+            let reason = row.attempts.last().and_then(early_end::reason).unwrap_or_default();
+            let end = EndAttempt { cause: cause.into(), kill_wait_s, wait_status, derived_exit, notice, reason };
             Some(plain(sluid, attempt, order::Body::EndAttempt(end)))
         }
         NodeOrder::UpdateAttempt { sluid, attempt, time_limit_s, grace_s, suspended, hang_timeout_s, mem_mib } => {

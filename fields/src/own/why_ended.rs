@@ -10,6 +10,7 @@ use muster_proto::durable::{EndCause, FailedTask, FaultKind, MemoryLimit, StepPr
 use super::advice::NextRun;
 use super::measured::{Shortage, shortage};
 use super::mentions::Mentions;
+use crate::early_end;
 use crate::records::{Job, Run, RunStep};
 
 /// The status of a job whose node could not open its standard files. Slurm shows it as `0:53`.
@@ -22,6 +23,9 @@ const ENDING_SIGNALS: [u32; 3] = [2, 9, 15];
 const SIGNAL_BASE: u8 = 128;
 /// Linux has no signal with a higher number.
 const LAST_SIGNAL: u8 = 64;
+
+/// A node counts the time limit from the start of the script, which can be so much earlier than the recorded start.
+const START_DELAY_MS: u64 = 5_000;
 
 /// The cause comes first.
 /// Empty if the job has not ended, or has ended well. `canceller` is the name of the user who has cancelled it.
@@ -72,7 +76,7 @@ fn end(job: &Job, subject: &str, canceller: Option<&str>, mentions: &mut Mention
         }
         JobState::Failed if !exit.is_success() => format!("{subject} {}.{}", how_it_ended(exit), hint(job, exit)),
         JobState::OutOfMemory => out_of_memory(job)?,
-        JobState::Timeout if has_reason(Reason::TimeLimit) => {
+        JobState::Timeout if reached_own_limit(job) => {
             format!(
                 "It reached its time limit of {}.{}",
                 long(job.info.effective_time_limit_s.into()),
@@ -92,14 +96,34 @@ fn end(job: &Job, subject: &str, canceller: Option<&str>, mentions: &mut Mention
                 .to_owned()
         }
         JobState::Cancelled => cancelled(job, canceller),
-        JobState::Timeout => format!(
-            "It was ended before its own time limit, for the reason {}. Check the limits of its account and QOS, and its reservation.",
-            job.reason()
-        ),
+        JobState::Timeout => job.attempt().and_then(early_end::sentences).unwrap_or_else(|| unrecorded_timeout(job)),
         JobState::Failed => format!("It has failed for the reason {}. Ask an administrator.", job.reason()),
         _ => return None,
     };
     Some(text)
+}
+
+/// TIMEOUT is also the state of a job that a budget, the end of its reservation or `InactiveLimit` has ended.
+pub(super) fn reached_own_limit(job: &Job) -> bool {
+    let limit_ms = u64::from(job.info.effective_time_limit_s) * 1_000;
+    job.status().base == JobState::Timeout
+        && !is_inactive(job)
+        && job.attempt().is_none_or(|attempt| attempt.early_end.is_none())
+        && job.info.run_ms + START_DELAY_MS >= limit_ms
+}
+
+fn is_inactive(job: &Job) -> bool {
+    job.row.reason == u32::from(Reason::InactiveLimit.code())
+}
+
+/// Older and imported runs have no stored cause.
+fn unrecorded_timeout(job: &Job) -> String {
+    let cause = if is_inactive(job) {
+        "because its salloc or srun was gone (InactiveLimit)"
+    } else {
+        "probably by a budget of its account or QOS, or with its reservation"
+    };
+    format!("It was ended before its own time limit, {cause}.")
 }
 
 fn has_hung(job: &Job) -> bool {
@@ -310,6 +334,7 @@ mod tests {
     fn a_limit_is_named_with_the_value_to_request() {
         let timeout = text(JobState::Timeout, |job| {
             job.row.reason = Reason::TimeLimit.code().into();
+            job.info.run_ms = 3_600_000;
             job.info.advice =
                 vec![Advice { option: "--time".to_owned(), value: "02:00:00".to_owned(), ..Advice::default() }];
         });
@@ -317,6 +342,15 @@ mod tests {
         let memory = text(JobState::OutOfMemory, |job| _ = add_step(job, 1, 4_500));
         let expected = "It ran out of memory: the job had 4000M on the node, and needed more.";
         assert_eq!(memory, expected);
+    }
+
+    #[test]
+    fn a_run_that_was_shorter_than_its_limit_has_not_reached_it() {
+        let early = text(JobState::Timeout, |job| job.row.reason = Reason::TimeLimit.code().into());
+        let cause = "probably by a budget of its account or QOS, or with its reservation";
+        assert_eq!(early, format!("It was ended before its own time limit, {cause}."));
+        let imported = text(JobState::Timeout, |job| job.info.run_ms = 3_620_000);
+        assert_eq!(imported, "It reached its time limit of 01:00:00.");
     }
 
     #[test]

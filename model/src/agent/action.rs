@@ -47,6 +47,13 @@ pub enum Action {
         /// The line.
         text: String,
     },
+    /// Give a step the reason that it shows when it is ended.
+    SetEndReason {
+        /// Which step.
+        step: StepKey,
+        /// The text of the line `*** REASON: … ***`.
+        reason: String,
+    },
     /// Stop all processes of a step, or let them continue. Repeating it changes nothing.
     Suspend {
         /// Which step.

@@ -68,6 +68,7 @@ impl Agent {
                     (facts.wait_status, facts.derived_exit) = (end.wait_status, end.derived_exit);
                 }
                 self.tell_cause(key, end.notice, out);
+                self.tell_reason(key, &end.reason, out);
                 let ending = EndingRow { cause: end.cause, kill_wait_s: end.kill_wait_s, at_once: false };
                 self.on_end_attempt(key, ending, now, out)
             }
@@ -213,6 +214,16 @@ impl Agent {
         let runs_script = row.steps.iter().any(|step| step.step == StepId::BATCH.0 && step.exit.is_none());
         if runs_script && !text.is_empty() {
             out.push(Action::Notify { step: step_key(key, StepId::BATCH.0), text });
+        }
+    }
+
+    fn tell_reason(&self, key: AttemptKey, reason: &str, out: &mut Vec<Action>) {
+        let Some(row) = self.attempts.get(&key) else { return };
+        if reason.is_empty() || row.phase() != Phase::Prepared {
+            return;
+        }
+        for step in row.steps.iter().filter(|step| step.exit.is_none()) {
+            out.push(Action::SetEndReason { step: step_key(key, step.step), reason: reason.to_owned() });
         }
     }
 

@@ -134,7 +134,11 @@ impl Host {
                 Action::Signal { .. } | Action::Suspend { .. } | Action::EndStep { .. } | Action::Kill { .. } => {}
                 Action::AskWitnesses { .. } | Action::RunHelpers(_) => {}
                 Action::LowerMemory { .. } | Action::Thaw { .. } | Action::Frozen { .. } => {}
-                Action::Clean { .. } | Action::Notify { .. } | Action::Reboot { .. } | Action::Refuse { .. } => {}
+                Action::Clean { .. }
+                | Action::Notify { .. }
+                | Action::SetEndReason { .. }
+                | Action::Reboot { .. }
+                | Action::Refuse { .. } => {}
                 Action::KeepLease { .. } | Action::LeaseOver { .. } | Action::RegisterAgain => {}
             }
         }

@@ -229,6 +229,7 @@ features! {
     PreemptedAtLimit = 14, "A job that reaches its time limit within its `GraceTime` is preempted.";
     PreemptionExemptions = 14, "`PreemptExemptTime` of a partition's QOS, `--exclusive=user` and a higher `PriorityTier` protect from preemption.";
     ReasonsKept = 14, "A node that is FAIL keeps its reason as a drained one does. An unexpected reboot replaces neither.";
+    EarlyEnds = 14, "A run that a budget or the end of its reservation ends stores that cause.";
 }
 
 impl Feature {

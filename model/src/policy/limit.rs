@@ -4,7 +4,7 @@ use muster_dialect::conf::AccountingEnforce;
 use muster_dialect::qos::QosFlag;
 use muster_dialect::state::Reason;
 use muster_dialect::tres::TresName;
-use muster_proto::durable::{Allocation, Granted, LimitKind as Kind};
+use muster_proto::durable::{Allocation, Granted, LimitKind as Kind, SpentBudget};
 
 use crate::accounting::{Accounting, FairShares, Group, JobLoad, Loads, ONE, Owner, Usages, scaled};
 use crate::inventory::{Inventory, InventoryPartition};
@@ -383,14 +383,39 @@ impl<'a> LimitCheck<'a> {
         self.enforce.limits && !self.enforce.safe && self.accounting.metered().next().is_some()
     }
 
-    /// Whether `GrpWall` is used up, or `GrpTRESMins` of one of these resources.
-    pub(crate) fn is_used_up(&self, owner: &Owner, tres: &Tres) -> bool {
+    /// The first budget that is used up: `GrpWall`, or `GrpTRESMins` of one of these resources.
+    pub(crate) fn spent_budget(&self, owner: &Owner, tres: &Tres) -> Option<SpentBudget> {
         let steps =
             [(Kind::GrpWall, Part::Number), (Kind::GrpTresMins, Part::Nodes), (Kind::GrpTresMins, Part::Others)];
-        self.in_force(owner, &steps, &steps).iter().any(|it| match (it.resource, self.usages.get(it.group)) {
-            (None, used) => used.wall_s >= it.limit,
-            (Some(name), used) => tres.amount(name) != 0 && used.tres.amount(name) >= it.limit,
-        })
+        for LimitInForce { resource, group, limit, .. } in self.in_force(owner, &steps, &steps) {
+            let used = self.usages.get(group);
+            let used_s = resource.map_or(used.wall_s, |name| used.tres.amount(name));
+            if used_s >= limit && resource.is_none_or(|name| tres.amount(name) != 0) {
+                let resource = resource.map(TresName::to_string).unwrap_or_default();
+                return Some(SpentBudget { resource, limit_s: limit, used_s, ..self.budget_of(group) });
+            }
+        }
+        None
+    }
+
+    /// Has only the names of the group.
+    fn budget_of(&self, group: Group) -> SpentBudget {
+        let mut budget = SpentBudget::default();
+        match group {
+            Group::Association(id) => {
+                if let Some(association) = self.accounting.associations.get(&id) {
+                    budget.account.clone_from(&association.row.account);
+                    budget.user.clone_from(&association.row.user);
+                    budget.partition.clone_from(&association.row.partition);
+                }
+            }
+            Group::Qos(id) | Group::QosUser(id, _) | Group::QosAccount(id, _) => {
+                if let Some(qos) = self.accounting.qos.values().find(|qos| qos.row.qos == id) {
+                    budget.qos.clone_from(&qos.row.name);
+                }
+            }
+        }
+        budget
     }
 
     /// `MaxWall` in force, seconds: the time limit of jobs that name none.

@@ -193,6 +193,7 @@ impl Effects {
                 self.steps.end(step, Ending { cause, kill_wait_s, whole, at_once });
             }
             Action::Notify { step, text } => self.steps.notify(step, text),
+            Action::SetEndReason { step, reason } => self.steps.set_end_reason(step, reason),
             Action::Suspend { step, suspended } => self.steps.suspend(step, suspended),
             Action::LowerMemory { step, mem_mib } => self.steps.lower_memory(step, mem_mib),
             Action::Kill { step } => self.steps.kill(step),

@@ -148,6 +148,7 @@ fn to_step() -> Vec<Sample> {
         sample("Signal", Body::Signal(signal)),
         sample("Notify", Body::Notify("n".into())),
         sample("End", Body::End(end)),
+        sample("EndReason", Body::EndReason("r".into())),
         sample("Kill", Body::Kill(true)),
         sample("Suspend", Body::Suspend(true)),
         sample(

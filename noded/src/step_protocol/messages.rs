@@ -135,7 +135,7 @@ impl Launch {
 #[derive(Clone, PartialEq, prost::Message)]
 pub struct ToStep {
     /// The content.
-    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200, 220, 460, 11000, 12600, 12650")]
+    #[prost(oneof = "to_step::Body", tags = "1, 2, 3, 4, 5, 6, 7, 8, 200, 220, 460, 11000, 12600, 12650, 14000")]
     pub body: Option<to_step::Body>,
 }
 
@@ -188,6 +188,9 @@ pub mod to_step {
         /// The job has less memory from now on.
         #[prost(message, tag = "12650")]
         LowerMemory(super::LowerMemory),
+        /// Show this reason if the step is ended.
+        #[prost(string, tag = "14000")]
+        EndReason(String),
     }
 }
 

@@ -104,6 +104,7 @@ async fn watch(state: &Rc<StepState>, mut reader: Reader, writer: Writer) {
             Some(to_step::Body::Suspend(suspended)) => state.suspend(suspended),
             Some(to_step::Body::LowerMemory(limits)) => state.lower_memory(limits),
             Some(to_step::Body::Notify(text)) => state.pass_on_notice(&text),
+            Some(to_step::Body::EndReason(reason)) => state.end_reason.set(Some(reason)),
             Some(to_step::Body::End(end)) => state.end(end),
             Some(to_step::Body::Kill(_)) => state.kill(),
             Some(to_step::Body::AwaitSrun(_)) => state.await_srun(),

@@ -51,7 +51,11 @@ impl StepState {
                 true if !end.whole => Cancellation::TaskFailure,
                 _ => Cancellation::Terminated,
             };
-            self.notify_user(&notice::ended(&self.launch.node_name, &self.title, cause, how, now_ms()));
+            let mut lines = notice::ended(&self.launch.node_name, &self.title, cause, how, now_ms());
+            if let Some(reason) = self.end_reason.take() {
+                lines += &format!("\n{}*** REASON: {reason} ***", notice::prefix());
+            }
+            self.notify_user(&lines);
         }
     }
 

@@ -80,6 +80,8 @@ pub(crate) struct StepState {
     pub(super) notice_writer: Cell<Option<i32>>,
     /// Lines for the next writer. There is one at a time.
     pub(super) waiting_notices: RefCell<String>,
+    /// What follows the line that says that the step is cancelled.
+    pub(super) end_reason: Cell<Option<String>>,
     /// Whether the step is being ended.
     pub(crate) is_ending: Cell<bool>,
     /// Whether the step counts as out of memory.
@@ -139,6 +141,7 @@ impl StepState {
             error_file: RefCell::default(),
             notice_writer: Cell::new(None),
             waiting_notices: RefCell::default(),
+            end_reason: Cell::new(None),
             is_ending: Cell::new(false),
             reached_limit: Cell::new(None),
             largest_cache_bytes: Cell::new(0),

@@ -231,6 +231,10 @@ impl Steps for Supervisors {
         self.order(step, to_step::Body::Notify(text));
     }
 
+    fn set_end_reason(&self, step: StepKey, reason: String) {
+        self.order(step, to_step::Body::EndReason(reason));
+    }
+
     fn signal(&self, step: StepKey, signal: u32, batch_only: bool) {
         self.order(step, to_step::Body::Signal(Signal { signal, batch_only }));
     }

@@ -76,6 +76,8 @@ pub trait Steps: Send + Sync + 'static {
     fn signal(&self, step: StepKey, signal: u32, batch_only: bool);
     /// Shows a line to the user of a step.
     fn notify(&self, _step: StepKey, _text: String) {}
+    /// Gives a step the reason that it shows when it is ended. Simulated steps have no output.
+    fn set_end_reason(&self, _step: StepKey, _reason: String) {}
     /// Stops all processes of a step, or lets them continue.
     fn suspend(&self, step: StepKey, suspended: bool);
     /// Lowers the memory limit of the step's job. Simulated nodes have none.

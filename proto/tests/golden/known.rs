@@ -58,7 +58,7 @@ known! {
         AccessList ChangeResources PortRange ReservedDevices ResourceRow WantedDevices
         Alternatives ChooseAlternatives ResumeAfter ResumeNodes UpdatePowerExclusions CreateNodes DeleteNodes Filtered
         Witness WitnessSet GpuActivity
-        FollowLimits Granted NodeShape NodeSilence RequestValues RunEnd RunValues SharedGpus
+        EarlyEnd FollowLimits Granted NodeShape NodeSilence RequestValues RunEnd RunValues SharedGpus SpentBudget
         Timing UpdatePartition Usage WaitingJob WarnSignal WorkRow
     }
     wire {

@@ -42,7 +42,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "fields/src",
-        "interruption, key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion",
+        "early_end, interruption, key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion",
     ),
     ("cli/src", "connect ← listing, request ← commands"),
     (

@@ -1,15 +1,17 @@
 //! A larger request after a job has reached its limit of time or memory: twice as much, or the most that can start.
 
 use muster_dialect::memory::print_mib;
-use muster_dialect::state::{JobState, Reason};
-use muster_dialect::time::{UNLIMITED_S, long};
+use muster_dialect::state::Reason;
+use muster_dialect::time::long;
 use muster_proto::durable::MemoryLimit;
 use muster_proto::wire::Advice;
 
 use super::memory::MemoryUnit;
 use super::steps::{MEMORY_OPTIONS, given_options, srun_steps};
 use super::trial::{Trial, note, time, with_margin};
+use crate::early_end;
 use crate::own::measured::{Shortage, node_memory, shortage};
+use crate::own::why_ended::reached_own_limit;
 use crate::records::Job;
 
 pub(super) fn advise(runs: &[&Job], trial: &Trial<'_>) -> Vec<Advice> {
@@ -24,13 +26,14 @@ pub(super) fn advise(runs: &[&Job], trial: &Trial<'_>) -> Vec<Advice> {
         let memory = more_memory(job, shortage, &advice, trial);
         advice.push(memory);
     }
+    if let Some(cause) = runs.iter().find_map(|job| early_end::sentences(job.attempt()?)) {
+        advice.push(note(cause));
+    }
     advice
 }
 
 fn has_timed_out(job: &Job) -> bool {
-    job.status().base == JobState::Timeout
-        && job.row.reason == u32::from(Reason::TimeLimit.code())
-        && job.info.effective_time_limit_s != UNLIMITED_S
+    reached_own_limit(job) && job.row.reason == u32::from(Reason::TimeLimit.code())
 }
 
 fn more_time(limit_s: u64, trial: &Trial<'_>) -> Vec<Advice> {

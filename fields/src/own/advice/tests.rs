@@ -126,6 +126,8 @@ fn more_memory_is_advised_only_against_the_limit_of_the_job_and_up_to_the_node()
 fn a_job_with_the_longest_time_limit_is_told_so() {
     let mut job = run(JobState::Timeout, 1, 1);
     job.row.reason = Reason::TimeLimit.code().into();
+    assert!(next(vec![job.clone()]).advice_notes.is_empty(), "a run that was shorter than its limit");
+    job.info.run_ms = 3_600_000;
     let next = next(vec![job]);
     assert_eq!(next.options(), "");
     assert!(next.advice_notes[0].starts_with("It needs a longer time limit, but no larger request is possible"));

@@ -12,6 +12,7 @@ mod cron;
 pub(crate) mod dependency;
 mod drain;
 mod drain_after_job;
+mod early_end;
 pub(crate) mod ending;
 mod energy;
 mod external;

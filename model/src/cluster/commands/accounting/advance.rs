@@ -4,15 +4,14 @@
 //! begin to gain age. Both have a budget, and `ContinueWork` does the rest.
 
 use muster_dialect::qos::QosFlag;
-use muster_proto::durable::{AdvanceUsage, EndCause, Origin, command::Body};
+use muster_proto::durable::{AdvanceUsage, Origin, command::Body, early_end::Cause};
 
 use crate::accounting::{Group, ONE, Peaks, halved, hour_start};
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, done};
-use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::{Job, is_ending};
+use crate::cluster::tables::job::is_ending;
 use crate::cluster::tables::loads::owner_of;
 
 impl Cluster {
@@ -83,18 +82,22 @@ impl Cluster {
         if !check.may_end_jobs() {
             return true;
         }
-        let must_end = |job: &Job| {
-            // A job on a silent node may have ended already.
-            let is_known_to_run = !job.live_attempt().is_some_and(is_ending) && !self.awaits_silent_node(job);
-            is_known_to_run && check.is_used_up(&owner_of(job), &job.tres(check.inventory))
-        };
         let mut is_complete = true;
-        let jobs = self.jobs.active().filter(|job| must_end(job)).take_while(|job| {
+        let mut spent = Vec::new();
+        for job in self.jobs.active() {
+            // A job on a silent node may have ended already.
+            if job.live_attempt().is_some_and(is_ending) || self.awaits_silent_node(job) {
+                continue;
+            }
+            let Some(minutes) = check.spent_budget(&owner_of(job), &job.tres(check.inventory)) else { continue };
             is_complete = budget.take(job);
-            is_complete
-        });
-        for sluid in jobs.map(|job| job.sluid()).collect::<Vec<_>>() {
-            self.end_work(sluid, Ending::of(EndCause::Timeout));
+            if !is_complete {
+                break;
+            }
+            spent.push((job.sluid(), minutes));
+        }
+        for (sluid, minutes) in spent {
+            self.end_early(sluid, Cause::Budget(minutes));
         }
         is_complete
     }

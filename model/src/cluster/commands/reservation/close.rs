@@ -3,12 +3,12 @@
 use muster_dialect::conf::parameters::USER_RESERVATION_DELETE;
 use muster_dialect::errno;
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{DeleteReservation, EndCause, HoldKind, Origin, ReservationFlag as Flag, ReservationRow};
+use muster_proto::durable::early_end::Cause;
+use muster_proto::durable::{DeleteReservation, HoldKind, Origin, ReservationFlag as Flag, ReservationRow};
 
 use crate::cluster::budget::{Budget, RECORDS_AT_ONCE_MAX};
 use crate::cluster::command_result::{CommandResult, done, is_admin};
 use crate::cluster::feature::Feature;
-use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -57,7 +57,7 @@ impl Cluster {
             if !budget.take(&job) {
                 return false;
             }
-            self.end_work(job.sluid(), Ending::of(EndCause::Timeout));
+            self.end_early(job.sluid(), Cause::EndedReservation(name.to_owned()));
         }
         true
     }
