@@ -2,13 +2,15 @@
 //! for `muster why`, `seff` and the web page.
 
 use muster_dialect::printable::printable;
-use muster_proto::durable::{Attempt, SpentBudget, early_end::Cause};
+use muster_dialect::time::TimeLimit;
+use muster_proto::durable::{Attempt, EndCause, SpentBudget, early_end::Cause};
 
 /// The text of Slurm's line `*** REASON: … ***`.
 pub fn reason(attempt: &Attempt) -> Option<String> {
     let text = match cause(attempt)? {
         Cause::Budget(budget) => reason_of_budget(budget),
         Cause::EndedReservation(name) => format!("Reservation {name}, which this job was running under, has ended"),
+        Cause::ComingReservation(_) => "A reservation begins, for which this run had a shorter time limit".to_owned(),
     };
     Some(printable(&text).into())
 }
@@ -20,8 +22,31 @@ pub(crate) fn sentences(attempt: &Attempt) -> Option<String> {
         Cause::EndedReservation(name) => format!(
             "It was ended with its reservation {name}. Submit it without that, or ask an administrator for a longer one."
         ),
+        Cause::ComingReservation(_) => {
+            "Its run had a shorter time limit because of a reservation, and it could not be requeued. Submit it again."
+                .to_owned()
+        }
     };
     Some(printable(&text).into())
+}
+
+/// What a reservation means for the job's newest run, if that got a shorter time limit.
+pub fn shortening(attempt: &Attempt, limit_s: u32) -> Option<String> {
+    if attempt.cause() == EndCause::Requeued && matches!(cause(attempt), Some(Cause::ComingReservation(_))) {
+        return Some(format!(
+            "Run {} has ended for a reservation. The next one gets the full time limit.",
+            attempt.number
+        ));
+    }
+    if attempt.shortened_until_ms == 0 || attempt.cause() != EndCause::None {
+        return None;
+    }
+    let [shorter, full] = [limit_s, attempt.asked_limit_s].map(|seconds| TimeLimit::from_field(seconds).short());
+    Some(format!(
+        "Run {} has a time limit of only {shorter}, because a reservation begins then. \
+         At that limit, the job is requeued with its full one of {full}.",
+        attempt.number
+    ))
 }
 
 fn cause(attempt: &Attempt) -> Option<&Cause> {

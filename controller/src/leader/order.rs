@@ -74,11 +74,7 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
         NodeOrder::Signal { sluid, attempt, step, signal_id, signal, batch_only } => {
             let job = cluster.jobs.get(sluid)?;
             let pending = job.step(step)?.progress.signals.iter().find(|pending| pending.id == signal_id)?;
-            let text = if pending.tells_restart {
-                story(job.row.recovery.as_ref()?.last.as_ref()?)
-            } else {
-                pending.text.clone()
-            };
+            let text = if pending.tells_restart { notice_of_restart(job)? } else { pending.text.clone() };
             let signal = SignalTasks { step_id: step, signal_id, signal, batch_only, all_steps: false, text };
             Some(plain(sluid, attempt, order::Body::SignalTasks(signal)))
         }
@@ -106,6 +102,15 @@ pub(super) fn draft(cluster: &Cluster, shared: &mut SharedFacts, node: u32, want
 
 /// What a job writes so soon after its start may come from its script alone, ms. The first measurement is no later.
 const START_MS: u64 = 7_000;
+
+/// The line that tells the job's output why it runs again, and whether it has less time.
+fn notice_of_restart(job: &Job) -> Option<String> {
+    let story = story(job.row.recovery.as_ref()?.last.as_ref()?);
+    match early_end::shortening(job.newest_attempt()?, job.time_limit_s().unwrap_or(UNLIMITED)) {
+        Some(shortening) => Some(format!("{story} {shortening}")),
+        None => Some(story),
+    }
+}
 
 /// The line that tells the job's output why the run is ended.
 fn notice_of_end(attempt: &Attempt) -> Option<String> {

@@ -2,14 +2,19 @@
 
 use muster_dialect::hostlist;
 use muster_dialect::state::Reason;
+use muster_fields::early_end::shortening;
 use muster_fields::interruption::{cause, stories};
 use muster_fields::own::automation::why_held_back;
 use muster_model::cluster::{Cluster, Job, RestartStage, keeps_nodes_until_ms};
+use muster_model::resources::UNLIMITED;
 use muster_proto::durable::{AutomaticRule, Decision};
 
 /// Empty for a job that no fault and no automatic rule concerns.
 pub(super) fn interruptions(cluster: &Cluster, job: &Job) -> Vec<String> {
     let mut sentences = stories(&job.row);
+    if let Some(attempt) = job.newest_attempt().filter(|_| !job.state().is_finished()) {
+        sentences.extend(shortening(attempt, job.time_limit_s().unwrap_or(UNLIMITED)));
+    }
     if job.has_provisional_end() && !job.row.requeue_pending {
         sentences.push(
             "If one of its nodes turns out to have failed, it ends as NODE_FAIL or is requeued instead.".to_owned(),

@@ -230,6 +230,7 @@ features! {
     PreemptionExemptions = 14, "`PreemptExemptTime` of a partition's QOS, `--exclusive=user` and a higher `PriorityTier` protect from preemption.";
     ReasonsKept = 14, "A node that is FAIL keeps its reason as a drained one does. An unexpected reboot replaces neither.";
     EarlyEnds = 14, "A run that a budget or the end of its reservation ends stores that cause.";
+    ShortenedRestarts = 14, "A job that recovers from a fault runs until a coming reservation begins, and is requeued then.";
 }
 
 impl Feature {

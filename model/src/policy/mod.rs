@@ -22,6 +22,7 @@ pub mod preemption;
 pub mod priority;
 pub mod reservation;
 pub mod reserved;
+pub(crate) mod shortening;
 pub mod site_defaults;
 pub mod topology;
 pub mod tres;

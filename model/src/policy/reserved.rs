@@ -7,7 +7,7 @@ use crate::resources::licenses::{FreeLicenses, Licenses};
 use crate::resources::{GresKind, NodeFree};
 
 /// Between a plan and its commit some time passes, ms. By so much a job may reach into a reservation.
-const COMMIT_DELAY_MS: u64 = 30_000;
+pub(super) const COMMIT_DELAY_MS: u64 = 30_000;
 
 /// The time that a job may spend on its nodes.
 #[derive(Clone, Copy, Debug)]
@@ -41,6 +41,12 @@ impl<'a> Stay<'a> {
     fn yields_to(&self, other: &Reservation, own: Option<&Reservation>) -> bool {
         let counts = self.yields_to_overlap || own.is_none() || other.has(ReservationFlag::Maint);
         counts && other.keeps_out(own) && self.meets(other)
+    }
+
+    /// Whether the other reservation takes this node, or a part of it, before the job would end.
+    pub(super) fn loses_node_to(&self, other: &Reservation, node: u32) -> bool {
+        let own = self.reservation.filter(|own| own.cores_on(node).is_some());
+        other.cores_on(node).is_some() && self.yields_to(other, own)
     }
 
     /// Whether the job would still run when the other reservation holds.

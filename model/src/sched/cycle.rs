@@ -16,6 +16,7 @@ mod contend;
 mod het;
 mod limit_stop;
 mod restarts;
+mod shortened;
 mod time_min;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -86,6 +87,7 @@ impl Standing {
             accounts: &mut self.accounts,
             jobs: &self.jobs,
             components: &self.components,
+            recovering: &self.recovering,
             refused: self.refusals.reasons().collect(),
             known: &mut self.known,
             never: &mut self.never,
@@ -113,6 +115,7 @@ impl Standing {
             false
                 if limits.estimates
                     || cycle.has_contenders()
+                    || cycle.may_shorten_some()
                     || cycle.somebody_fits(&self.queue, (!opened).then_some(new)) =>
             {
                 cycle.look_at_all(&self.queue);
@@ -143,6 +146,8 @@ struct Cycle<'s> {
     accounts: &'s mut AccountLimits,
     jobs: &'s BTreeMap<u64, Job>,
     components: &'s BTreeMap<u64, Vec<Component>>,
+    /// See [`Standing::recovering`].
+    recovering: &'s BTreeSet<u64>,
     /// Classes that are left out, with the reason.
     refused: BTreeMap<u64, &'s str>,
     known: &'s mut Known,
@@ -376,7 +381,7 @@ impl Cycle<'_> {
             return self.start_together(turn, job, &components);
         }
         if !self.has_licenses(turn, prepared) {
-            return self.contend(turn, job, prepared, partition, Denial::LicensesTaken.into());
+            return self.start_otherwise(turn, job, prepared, partition, Denial::LicensesTaken.into());
         }
         let narrowed = self.accounts.narrowed(prepared, partition, self.now_ms);
         let wanted = narrowed.as_ref().unwrap_or(prepared);
@@ -390,7 +395,24 @@ impl Cycle<'_> {
                 self.place(turn, job, prepared, partition, awake.unwrap_or(allocation))
             }
             Some(allocation) => self.place(turn, job, prepared, partition, allocation),
-            None => self.contend(turn, job, prepared, partition, PendingReason::of(Reason::Resources)),
+            None => self.start_otherwise(turn, job, prepared, partition, PendingReason::of(Reason::Resources)),
+        }
+    }
+
+    /// What is free does not suffice for the job as it is. `reason` is why it waits if nothing else helps.
+    fn start_otherwise(
+        &mut self,
+        turn: Turn,
+        job: &Job,
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+        reason: PendingReason,
+    ) -> Result<(), PendingReason> {
+        let on_free_nodes =
+            |cycle: &mut Self, shorter: &Prepared| cycle.free_room(shorter, partition, &turn.place.demand);
+        match self.shortened(turn.sluid, prepared, partition, on_free_nodes) {
+            Some((shorter, room)) => self.add_placement(turn, job, &shorter, partition, room.allocation),
+            None => self.contend(turn, job, prepared, partition, reason),
         }
     }
 

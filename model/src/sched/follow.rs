@@ -77,6 +77,8 @@ struct JobRecord {
     is_polled: bool,
     /// See [`Cluster::may_seek_restart`].
     may_seek_restart: bool,
+    /// See [`Cluster::may_shorten`].
+    may_shorten: bool,
     /// What it counts for, while it runs.
     counted: Option<(Owner, JobLoad)>,
 }
@@ -124,7 +126,9 @@ impl Update {
         let may_seek_restart = cluster.may_seek_restart(job, self.now_ms, failing);
         // Limits and pauses change without an event for this job.
         let is_polled = is_polled || job.awaits_move();
-        let record = JobRecord { job: job.clone(), further, readiness, is_polled, may_seek_restart, counted };
+        let may_shorten = cluster.may_shorten(job) && !job.state().is_finished();
+        let record =
+            JobRecord { job: job.clone(), further, readiness, is_polled, may_seek_restart, may_shorten, counted };
         self.jobs.insert(job.sluid(), Some(record));
     }
 
@@ -339,6 +343,11 @@ impl Standing {
         let nodes = parts.filter(|part| !node_is_over(part)).filter_map(|part| inventory.position_of(part.node));
         self.put_running(sluid, running, nodes);
         self.put_restart(sluid, job.map(Arc::as_ref), record.as_ref().is_some_and(|record| record.may_seek_restart));
+        if record.as_ref().is_some_and(|record| record.may_shorten) {
+            self.recovering.insert(sluid);
+        } else {
+            self.recovering.remove(&sluid);
+        }
         let further = record.iter().flat_map(|record| &record.further);
         let is_delayed = job.into_iter().chain(further).any(|job| delays_boot(job, &inventory, self.now_ms));
         match is_delayed || record.as_ref().is_some_and(|record| record.is_polled) {

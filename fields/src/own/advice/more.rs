@@ -1,7 +1,7 @@
 //! A larger request after a job has reached its limit of time or memory: twice as much, or the most that can start.
 
 use muster_dialect::memory::print_mib;
-use muster_dialect::state::Reason;
+use muster_dialect::state::{JobState, Reason};
 use muster_dialect::time::long;
 use muster_proto::durable::MemoryLimit;
 use muster_proto::wire::Advice;
@@ -26,7 +26,8 @@ pub(super) fn advise(runs: &[&Job], trial: &Trial<'_>) -> Vec<Advice> {
         let memory = more_memory(job, shortage, &advice, trial);
         advice.push(memory);
     }
-    if let Some(cause) = runs.iter().find_map(|job| early_end::sentences(job.attempt()?)) {
+    let mut timeouts = runs.iter().filter(|job| job.status().base == JobState::Timeout);
+    if let Some(cause) = timeouts.find_map(|job| early_end::sentences(job.attempt()?)) {
         advice.push(note(cause));
     }
     advice

@@ -28,6 +28,7 @@ impl Cluster {
         };
         let ending = self.date_ordered_end(job, ending);
         let ending = self.date_timeout(job, ending);
+        let ending = self.requeue_at_shortened_limit(sluid, ending);
         let ending = self.judge_ending(sluid, ending);
         let Some((job, attempt)) = self.placed(sluid) else { return };
         if !job.is_het() || !ends_all(job, attempt, ending) {

@@ -22,6 +22,10 @@ const EARLY_MS_MAX: u64 = 2_000;
 impl Cluster {
     /// Grace period after a job's time limit, ms; `None`: unlimited.
     pub fn over_time_limit_ms(&self, job: &Job) -> Option<u64> {
+        // A reservation needs the nodes then.
+        if job.shortened_until_ms().is_some() {
+            return Some(0);
+        }
         let of_partition =
             self.partitions.get(&job.row.last_partition).and_then(|partition| partition.over_time_limit_ms);
         of_partition.unwrap_or_else(|| self.settings().map_or(Some(0), |settings| settings.over_time_limit_ms))

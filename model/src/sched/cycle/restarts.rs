@@ -16,11 +16,13 @@ use crate::inventory::InventoryPartition;
 use crate::sched::availability::{Planned, Precedence};
 use crate::sched::class_plan::{ClassPlan, Opening};
 use crate::sched::contender::Contender;
+use crate::sched::demand::Demand;
 use crate::sched::pending_reason::PendingReason;
 use crate::sched::pool::{Fate, Running, Trial};
 use crate::sched::preempt::Room;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{Queue, Turn};
+use crate::sched::reserved_reason::reserved_reason;
 use crate::sched::restart::Restart;
 use crate::sched::start_now::Found;
 use crate::sched::timeline::NEVER;
@@ -84,17 +86,34 @@ impl<'s> Cycle<'s> {
         // If no block has a replacement beside the healthy nodes, the job takes other nodes.
         let wishes = [anywhere.with_nodes(&healthy, &[]), anywhere];
         // The job neither waits nor preempts only to avoid a node.
-        let on_free_nodes = preferred.iter().chain(&wishes).map(|prepared| (prepared, false));
-        let mut tries = on_free_nodes.chain(wishes.iter().map(|prepared| (prepared, true)));
-        let found = tries.find_map(|(prepared, may_preempt)| {
-            Some((prepared, self.room_for(sluid, restart, prepared, partition, may_preempt)?))
-        });
+        let on_free_nodes: Vec<&Prepared> = preferred.iter().chain(&wishes).collect();
+        let found = self
+            .first_room(sluid, restart, &on_free_nodes, partition, false)
+            .or_else(|| self.first_room(sluid, restart, &wishes.each_ref(), partition, true));
         match found {
-            Some((prepared, room)) => self.take_room(sluid, restart, turn, prepared, partition, room)?,
+            Some((prepared, room)) => self.take_room(sluid, restart, turn, &prepared, partition, room)?,
             None => self.wait_for_replacement(sluid, restart, &wishes[1], partition, &healthy),
         }
         self.restarting.insert(sluid);
         Some(())
+    }
+
+    /// The first of the wishes that has room with the job's full time limit, or else until a reservation begins.
+    fn first_room(
+        &mut self,
+        sluid: u64,
+        restart: &Restart,
+        wishes: &[&Prepared],
+        partition: &InventoryPartition,
+        may_preempt: bool,
+    ) -> Option<(Prepared, Room<'s>)> {
+        let find = |cycle: &mut Self, job: &Prepared| cycle.room_for(sluid, restart, job, partition, may_preempt);
+        for wish in wishes.iter().copied() {
+            if let Some(room) = find(self, wish) {
+                return Some((wish.clone(), room));
+            }
+        }
+        wishes.iter().find_map(|wish| self.shortened(sluid, wish, partition, find))
     }
 
     /// The positions of the attempt's nodes that the job may get again, with what is kept on each.
@@ -165,14 +184,24 @@ impl<'s> Cycle<'s> {
     ) -> Option<Room<'s>> {
         let demand = &restart.place.demand;
         if restart.stage == RestartStage::Waiting && !may_preempt {
-            let open = &self.known.nodes_of(self.pool, &prepared.scope, partition).open;
-            let found = self.pool.find_accepted((prepared, partition), demand, open, self.now_ms);
-            let Found::Nodes(allocation) = found else { return None };
-            return self.pool.has_licenses(prepared).then_some(Room { allocation, victims: Vec::new() });
+            return self.free_room(prepared, partition, demand);
         }
         let rules = self.accounts.preempt_rules();
         let job = Contender { prepared, partition, demand, rules, priority: restart.priority, now_ms: self.now_ms };
         self.contention.room_for_restart(self.pool, &job, sluid, may_preempt, &mut self.known.contest)
+    }
+
+    /// Where the job can start now. What is known about its class does not hold, because `prepared` differs from that.
+    pub(super) fn free_room(
+        &mut self,
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+        demand: &Demand,
+    ) -> Option<Room<'s>> {
+        let open = &self.known.nodes_of(self.pool, &prepared.scope, partition).open;
+        let found = self.pool.find_accepted((prepared, partition), demand, open, self.now_ms);
+        let Found::Nodes(allocation) = found else { return None };
+        self.pool.has_licenses(prepared).then_some(Room { allocation, victims: Vec::new() })
     }
 
     fn take_room(
@@ -228,8 +257,12 @@ impl<'s> Cycle<'s> {
             self.keep_free(prepared, &Opening { start: opening.start, nodes });
         }
         if restart.stage == RestartStage::Waiting {
-            let lacks_licenses = !self.pool.has_licenses(prepared);
-            let mut reason = PendingReason::of(if lacks_licenses { Reason::Licenses } else { Reason::Resources });
+            let mut reason = if self.pool.has_licenses(prepared) {
+                reserved_reason(self.pool, prepared, partition, self.now_ms)
+                    .unwrap_or(PendingReason::of(Reason::Resources))
+            } else {
+                PendingReason::of(Reason::Licenses)
+            };
             self.estimate(&mut reason, opening);
             self.reasons.note(sluid, reason);
         }

@@ -85,6 +85,6 @@ fn time_range(prepared: &Prepared) -> Option<(u32, u32)> {
     Some((prepared.class.time_limit_s?, prepared.class.time_max_s)).filter(|(least_s, most_s)| least_s < most_s)
 }
 
-fn limited_to(prepared: &Prepared, partition: &InventoryPartition, limit_s: u32) -> Prepared {
+pub(super) fn limited_to(prepared: &Prepared, partition: &InventoryPartition, limit_s: u32) -> Prepared {
     prepared.for_class(&Arc::new(prepared.class.limited_to(limit_s)), partition)
 }

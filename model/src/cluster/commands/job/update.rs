@@ -337,6 +337,7 @@ fn forget_asked(row: &mut JobRow, changes: &Changes<'_>, old: &JobSpec, new: &Jo
     attempt.begin_is_updated |= row.requeue_pending && changes.has(JobField::Begin);
     if old.timing.time_limit_s != new.timing.time_limit_s {
         attempt.asked_limit_s = 0;
+        attempt.shortened_until_ms = 0;
     }
     let (old, new) = (&old.request, &new.request);
     if (old.min_nodes, old.max_nodes, old.ntasks) != (new.min_nodes, new.max_nodes, new.ntasks)

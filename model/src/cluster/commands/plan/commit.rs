@@ -6,7 +6,6 @@ use muster_proto::durable::{Allocation, Attempt, AttemptNode, CommitPlan, HoldKi
 use crate::accounting::Owner;
 use crate::cluster::commands::plan::moves::MOVES_MAX;
 use crate::cluster::commands::plan::nodes::NodesFor;
-use crate::cluster::commands::plan::time_limit::placed_class;
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::clear_plan;
 use crate::cluster::outcome::Outcome;
@@ -82,7 +81,7 @@ impl Cluster {
         #[cfg(test)]
         crate::cluster::testing::check_planted(job)?;
         let allocation = placement.allocation.as_ref().ok_or("no allocation")?;
-        self.may_start(job, &placed_class(job, placement), allocation)
+        self.may_start(job, &self.placed_class(job, placement), allocation)
             .map_err(|denial| denial.describe(&self.inventory()))?;
         self.imex_channels(job.spec(), allocation).map(drop)
     }
@@ -141,7 +140,9 @@ impl Cluster {
             }
             None => placement.sluid,
         };
-        let terms = Attempt { asked_limit_s: self.set_time_limit(sluid, placement), ..terms };
+        let shortened_until_ms =
+            self.jobs.get(sluid).and_then(|job| self.shortened_until_ms(job, placement)).unwrap_or(0);
+        let terms = Attempt { asked_limit_s: self.set_time_limit(sluid, placement), shortened_until_ms, ..terms };
         let now = self.now_ms();
         let mut allocation = placement.allocation.clone().unwrap_or_default();
         self.size_started_request(sluid, &allocation.partition);

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 
 use muster_proto::durable::Placement;
 
-use super::time_limit::placed_class;
 use crate::accounting::Owner;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::loads::Counted;
@@ -61,7 +60,7 @@ impl Cluster {
     fn load_of_placement(&self, placement: &Placement) -> Option<Counted> {
         let job = self.jobs.get(placement.sluid).filter(|_| self.enforced().limits)?;
         let (class, allocation, inventory) =
-            (placed_class(job, placement), placement.allocation.as_ref()?, self.inventory());
+            (self.placed_class(job, placement), placement.allocation.as_ref()?, self.inventory());
         let demand = Demand::of(&class, allocation, inventory.partitions.get(&allocation.partition)?, &inventory);
         Some((Owner::of(&class, &allocation.partition), demand.into_load(self.now_ms() / 1_000)))
     }

@@ -103,6 +103,7 @@ impl Cluster {
             }
             row.state = JobState::Running.code();
         });
+        self.fit_shortened_limit(sluid);
         self.make_first_steps(sluid);
         self.note_resumed(sluid);
         self.send_mail(sluid, mail::BEGIN);

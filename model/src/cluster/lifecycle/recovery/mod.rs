@@ -15,3 +15,4 @@ pub(crate) mod bad_nodes;
 mod expedite;
 mod priority;
 mod restarts;
+mod shortened;

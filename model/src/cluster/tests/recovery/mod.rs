@@ -7,11 +7,12 @@ mod launch_pauses;
 mod node_reasons;
 mod patience;
 mod restarts;
+mod shortened;
 mod verdict;
 
 use muster_proto::durable::{
-    ConfirmNodeDead, CreateStep, FaultKind, GpuHealth, Interruption, JobSpec, RecordGpuHealth, RecordReleased,
-    StepSpec, UpdateNode, command::Body,
+    ConfirmNodeDead, CreateStep, FaultKind, GpuHealth, Interruption, JobSpec, NameListChange, PutReservation,
+    RecordGpuHealth, RecordReleased, ReservationFlag, StepSpec, UpdateNode, command::Body,
 };
 
 use crate::cluster::dispatch::{NodeOrder, wanted};
@@ -154,12 +155,47 @@ impl Site {
         self.scene.client(0, Body::UpdateNode(update))
     }
 
+    /// A maintenance of an hour that begins in so many minutes and half a minute.
+    fn reserve(&mut self, nodes: &str, minutes: u64) {
+        self.reserve_with(minutes, PutReservation { nodes: Some(nodes.to_owned()), ..maintenance() });
+    }
+
+    fn reserve_with(&mut self, minutes: u64, put: PutReservation) {
+        let start_ms = Some(self.scene.now_ms + minutes * 60_000 + 30_000);
+        let put = PutReservation { name: format!("in{minutes}"), create: true, start_ms, ..put };
+        let outcome = self.scene.client(0, Body::PutReservation(put));
+        assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
+    }
+
+    /// The job's last node is set DOWN, and all its nodes release it.
+    fn strike(&mut self, sluid: u64) {
+        let nodes = self.nodes_of(sluid);
+        self.set_state(*nodes.last().unwrap(), "DOWN");
+        self.schedule();
+        self.release(sluid, &nodes);
+    }
+
+    /// The time limit with which the job runs, in minutes. `None`: it does not run.
+    fn runs_for(&self, sluid: u64) -> Option<u32> {
+        let job = self.scene.job(sluid);
+        job.running_attempt().and(job.time_limit_s()).map(|limit_s| limit_s / 60)
+    }
+
     fn interruption(&self, sluid: u64) -> Option<&Interruption> {
         self.scene.job(sluid).newest_attempt()?.interruption.as_deref()
     }
 
     fn faults_of(&self, node: u32) -> Vec<FaultKind> {
         self.scene.cluster.nodes.get(node).unwrap().faults().iter().map(|fault| fault.kind()).collect()
+    }
+}
+
+fn maintenance() -> PutReservation {
+    PutReservation {
+        duration_s: Some(3_600),
+        users: Some(NameListChange { names: vec!["root".to_owned()], uids: vec![0], ..NameListChange::default() }),
+        add_flags: vec![ReservationFlag::Maint.into(), ReservationFlag::IgnoreJobs.into()],
+        ..PutReservation::default()
     }
 }
 

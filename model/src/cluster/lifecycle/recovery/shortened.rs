@@ -1,0 +1,72 @@
+//! The run of a job that has restarted with a shorter time limit before a reservation (`policy/shortening.rs`).
+
+use muster_proto::durable::{EarlyEnd, EndCause, early_end::Cause};
+
+use crate::cluster::feature::Feature;
+use crate::cluster::lifecycle::ending::Ending;
+use crate::cluster::tables::cluster::Cluster;
+use crate::cluster::tables::job::Job;
+use crate::policy::shortening::minutes_until_s;
+
+/// A node sends `--signal` by its own count of the time limit, which can be so far ahead.
+const SIGNAL_LEAD_MS: u64 = 2_000;
+
+impl Job {
+    /// When the reservation begins for which its present run got a shorter time limit.
+    pub fn shortened_until_ms(&self) -> Option<u64> {
+        self.live_attempt().map(|attempt| attempt.shortened_until_ms).filter(|until_ms| *until_ms != 0)
+    }
+}
+
+impl Cluster {
+    /// Whether the job's next run follows a fault, and may be shortened. `--time-min` has its own rule, and the
+    /// components of a heterogeneous job start only together.
+    pub(crate) fn may_shorten(&self, job: &Job) -> bool {
+        self.has(Feature::ShortenedRestarts)
+            && job.recovers()
+            && job.newest_attempt().is_some_and(|attempt| attempt.interruption.is_some())
+            && job.spec().timing.time_min_s == 0
+            && !job.is_het()
+    }
+
+    /// The run begins now. The boot of its nodes and their prologs have used a part of the time until the reservation.
+    pub(crate) fn fit_shortened_limit(&mut self, sluid: u64) {
+        let Some(job) = self.jobs.get(sluid) else { return };
+        let Some(until_ms) = job.shortened_until_ms() else { return };
+        let left_s = minutes_until_s(until_ms, self.now_ms()).max(60);
+        if job.time_limit_s().is_some_and(|limit_s| left_s < limit_s) {
+            self.edit_job_and_spec(sluid, |_, spec| spec.timing.time_limit_s = Some(left_s));
+        }
+    }
+
+    /// The work of the live attempt is about to end. If a shortened limit is the cause, the job is requeued.
+    pub(crate) fn requeue_at_shortened_limit(&mut self, sluid: u64, ending: Ending) -> Ending {
+        let Some(job) = self.jobs.get(sluid) else { return ending };
+        if job.shortened_until_ms().is_none() || ending.is_unknown || !self.ends_for_limit(job, ending) {
+            return ending;
+        }
+        let may_requeue = job.may_requeue();
+        if !may_requeue && ending.cause == EndCause::Exited {
+            return ending;
+        }
+        let early_end = Box::new(EarlyEnd { cause: Some(Cause::ComingReservation(true)) });
+        self.edit_attempt(sluid, |attempt| attempt.early_end = Some(early_end));
+        if !may_requeue {
+            return ending;
+        }
+        Ending { cause: EndCause::Requeued, wait_status: 0, requeue: true, ..ending }
+    }
+
+    /// A script that has got its `--signal` may exit with any status after its checkpoint.
+    fn ends_for_limit(&self, job: &Job, ending: Ending) -> bool {
+        let end_ms = ending.at_ms.unwrap_or(self.now_ms());
+        if ending.cause == EndCause::Timeout {
+            return self.was_at_limit(job, end_ms);
+        }
+        let Some(warn) = job.spec().timing.warn.filter(|warn| warn.signal != 0) else { return false };
+        let before_ms = u64::from(warn.seconds_before) * 1_000 + SIGNAL_LEAD_MS;
+        let was_warned = job.limit_ends_ms().is_some_and(|limit_ms| end_ms + before_ms >= limit_ms);
+        let was_stopped = job.live_attempt().is_some_and(|attempt| attempt.stop_signal_ms != 0);
+        ending.cause == EndCause::Exited && was_warned && !was_stopped
+    }
+}

@@ -1,0 +1,150 @@
+//! A job that recovers runs until a coming reservation begins. The jobs here have a time limit of a day.
+
+use muster_dialect::state::Reason;
+use muster_proto::durable::{EndCause, ExpireJobs, JobField, JobTarget, UpdateJob, WarnSignal};
+
+use super::*;
+
+const DAY: u32 = 24 * 60;
+
+/// The job has lost a node, an hour before a maintenance of all nodes.
+fn struck(lines: &str, spec: JobSpec) -> (Site, u64) {
+    let mut site = Site::new(lines);
+    let sluid = site.start(spec);
+    site.reserve("ALL", 60);
+    site.strike(sluid);
+    (site, sluid)
+}
+
+fn pass_minutes(site: &mut Site, minutes: u64) {
+    site.scene.later(minutes * 60_000);
+    let sluids = site.scene.cluster.due(site.scene.now_ms, 10);
+    site.scene.lead(Body::ExpireJobs(ExpireJobs { sluids, ..ExpireJobs::default() }));
+    site.schedule();
+}
+
+#[test]
+fn a_restart_runs_until_the_reservation_and_is_requeued_with_its_full_limit() {
+    for spec in [resuming(2), expedited(2)] {
+        let (mut site, sluid) = struck("OverTimeLimit=30", spec);
+        assert_eq!((site.nodes_of(sluid), site.runs_for(sluid)), (vec![0, 2], Some(60)));
+        pass_minutes(&mut site, 60);
+        assert_eq!(site.scene.job(sluid).newest_attempt().unwrap().cause(), EndCause::Requeued);
+        site.release(sluid, &[0, 2]);
+        pass_minutes(&mut site, 30);
+        assert_eq!(site.runs_for(sluid), None);
+        pass_minutes(&mut site, 31);
+        assert_eq!(site.runs_for(sluid), Some(DAY));
+        pass_minutes(&mut site, u64::from(DAY) + 30);
+        site.release(
+            sluid,
+            &site.scene.job(sluid).newest_attempt().unwrap().nodes.iter().map(|it| it.node).collect::<Vec<_>>(),
+        );
+        assert_eq!(site.scene.long_state(sluid), "TIMEOUT");
+    }
+}
+
+#[test]
+fn nothing_else_is_shortened() {
+    let (mut site, sluid) = struck("", plain(2));
+    let new = site.start(resuming(2));
+    pass_minutes(&mut site, 5);
+    assert_eq!([sluid, new].map(|sluid| site.runs_for(sluid)), [None, None]);
+
+    let (site, sluid) = struck("", changed(resuming(2), |spec| spec.timing.time_min_s = 7_200));
+    assert_eq!(site.runs_for(sluid), None, "below its --time-min");
+}
+
+#[test]
+fn a_job_waits_if_less_than_ten_minutes_are_left() {
+    for (minutes, limit) in [(9, None), (10, Some(10))] {
+        let mut site = Site::new("");
+        let sluid = site.start(resuming(2));
+        site.reserve("ALL", minutes);
+        site.strike(sluid);
+        assert_eq!(site.runs_for(sluid), limit);
+        assert_eq!(site.scene.job(sluid).reason() == Reason::ReqNodeNotAvail, limit.is_none());
+    }
+}
+
+#[test]
+fn a_job_takes_the_nodes_that_stay_free_for_longest() {
+    for (second, expected) in [("n6", (vec![3, 4], Some(DAY))), ("n[4-6]", (vec![3, 4], Some(300)))] {
+        let mut site = Site::new("");
+        let sluid = site.start(resuming(1));
+        let wide = site.start(resuming(2));
+        site.reserve("n[1-3]", 60);
+        site.reserve(second, 300);
+        site.set_state(1, "DOWN");
+        site.set_state(2, "DOWN");
+        site.release(wide, &[1, 2]);
+        assert_eq!((site.nodes_of(wide), site.runs_for(wide)), expected);
+        assert_eq!(site.runs_for(sluid), Some(DAY));
+    }
+}
+
+#[test]
+fn a_floating_reservation_shortens_nothing() {
+    let mut site = Site::new("");
+    let sluid = site.start(resuming(2));
+    let mut floating = PutReservation { nodes: Some("ALL".to_owned()), ..maintenance() };
+    floating.add_flags.push(ReservationFlag::TimeFloat.into());
+    site.reserve_with(60, floating);
+    site.strike(sluid);
+    assert_eq!(site.runs_for(sluid), None);
+}
+
+#[test]
+fn a_job_is_still_shortened_when_it_keeps_no_nodes_any_more() {
+    let (mut site, sluid) = struck("", resuming(6));
+    pass_minutes(&mut site, 20);
+    site.set_state(5, "RESUME");
+    site.schedule();
+    assert_eq!(site.runs_for(sluid), Some(40));
+}
+
+#[test]
+fn a_job_leaves_a_failing_node_before_a_maintenance() {
+    let mut site = Site::new("");
+    let sluid = site.start(resuming(2));
+    site.reserve("ALL", 60);
+    site.set_state(1, "FAIL");
+    site.schedule();
+    site.release(sluid, &[0, 1]);
+    assert_eq!((site.nodes_of(sluid), site.runs_for(sluid)), (vec![0, 2], Some(60)));
+}
+
+#[test]
+fn a_shortened_run_recovers_again() {
+    let (mut site, sluid) = struck("", resuming(2));
+    pass_minutes(&mut site, 20);
+    site.strike(sluid);
+    assert_eq!(site.runs_for(sluid), Some(40));
+    assert_eq!(site.scene.job(sluid).newest_attempt().unwrap().asked_limit_s, DAY * 60);
+}
+
+#[test]
+fn a_script_that_exits_is_requeued_only_after_its_signal() {
+    let warn = Some(WarnSignal { signal: 10, seconds_before: 120, ..WarnSignal::default() });
+    for (warn, minutes, state) in [(warn, 59, "PENDING"), (warn, 57, "COMPLETED"), (None, 59, "COMPLETED")] {
+        let (mut site, sluid) = struck("", changed(resuming(2), |spec| spec.timing.warn = warn));
+        pass_minutes(&mut site, minutes);
+        site.finish(sluid, 0);
+        assert_eq!(site.scene.long_state(sluid), state, "{warn:?} after {minutes} minutes");
+    }
+}
+
+#[test]
+fn a_limit_that_its_owner_sets_ends_the_job() {
+    let (mut site, sluid) = struck("", resuming(2));
+    let update = UpdateJob {
+        target: Some(JobTarget { sluid, ..JobTarget::default() }),
+        fields: vec![JobField::TimeLimit.into()],
+        spec: Some(changed(batch(), |spec| spec.timing.time_limit_s = Some(1_800))),
+        ..UpdateJob::default()
+    };
+    site.scene.client(ALICE, Body::UpdateJob(update));
+    pass_minutes(&mut site, 30);
+    site.release(sluid, &[0, 2]);
+    assert_eq!(site.scene.long_state(sluid), "TIMEOUT");
+}
