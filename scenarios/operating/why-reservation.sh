@@ -25,3 +25,10 @@ submit bob -t 10 --exclusive
 await_state "$JOB" RUNNING
 submit alice -t 10
 expect "$firmware / The resources that it needs are in use, or kept for jobs before it." "$(causes)"
+
+# Only a maintenance delays this job, although another node is in use. The advice is the longest limit that fits.
+cancel "$JOB"
+must scontrol delete ReservationName=firmware
+submit alice -t 2-0
+expect "Reservation later has n[1-3] $(times later), and the job's time limit reaches into that." "$(causes)"
+expect_part "TimeLimit=$((23 * 60))" "$(as alice muster why "$JOB")"

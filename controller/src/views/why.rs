@@ -116,7 +116,9 @@ fn of_resources(
     }
     let named = why.watts.as_ref().map(super::power::shortfall_text).or_else(|| obstacle(job, mentions));
     let reserved = member.local.read(|cluster| reserved(cluster, job, now_ms, privacy, mentions));
-    let is_busy = reserved.sentences.is_empty() || reserved.are_nodes_in_use;
+    // If less time would help, enough is free now.
+    let needs_less_time = why.remedies.iter().any(|change| change.time_limit_minutes != 0);
+    let is_busy = reserved.sentences.is_empty() || (reserved.are_nodes_in_use && !needs_less_time);
     let general = is_busy.then(|| "The resources that it needs are in use, or kept for jobs before it.".to_owned());
     let mut sentences = reserved.sentences;
     sentences.extend(named.or(general));

@@ -16,7 +16,7 @@ use crate::sched::queue::Scope;
 use crate::sched::standing::Standing;
 use crate::sched::start_now::Found;
 
-/// Shorter time limits that are tried: each is half of the one before.
+/// Time limits that a plan is asked to confirm: the longest one that fits, and then each time half of that.
 const SHORTER_MAX: u32 = 16;
 /// Up to this length of the queue, a plan confirms each change. The plan needs a copy of the queue.
 const CONFIRMED_JOBS_MAX: usize = 20_000;
@@ -63,11 +63,12 @@ impl Standing {
         let partitions = &self.pool.inventory.partitions;
         let own = class.partitions.first().and_then(|name| partitions.get(name));
         let limit_minutes = own.map_or(0, |it| partition::time_limit_s(class, &it.rules)) / 60;
-        let shorter = (1..=SHORTER_MAX).map(|halvings| limit_minutes >> halvings).take_while(|minutes| *minutes != 0);
         let limit = |time_limit_minutes| JobChange { time_limit_minutes, ..JobChange::default() };
+        let fits = |minutes| class_after(&update_of(&limit(minutes))).is_some_and(|it| self.would_fit(&Arc::new(it)));
         // A gap shrinks while the user reads the advice. So the limit must leave a minute of it free.
-        let lasts = |minutes: &u32| *minutes != 0 && helps(&limit(minutes + 1)) && helps(&limit(*minutes));
-        let time = shorter.flat_map(|minutes| [minutes, minutes - 1]).find(lasts).map(limit);
+        let longest = rounded_down(longest_below(limit_minutes, fits).saturating_sub(1));
+        let shorter = (0..SHORTER_MAX).map(|halvings| longest >> halvings).take_while(|minutes| *minutes != 0);
+        let time = shorter.map(limit).find(helps);
         let size = smaller_sizes(class).into_iter().find(helps);
         let others = partitions.keys().filter(|name| !class.partitions.contains(name));
         let others = others.map(|name| JobChange { partition: name.clone(), ..JobChange::default() }).filter(helps);
@@ -100,6 +101,26 @@ impl Standing {
         class.reservation.is_empty()
             && class.partitions.iter().any(|name| self.exceeded(class, name).is_none() && fits(name).is_some())
     }
+}
+
+/// The most minutes below `too_long` that fit, or 0.
+fn longest_below(mut too_long: u32, fits: impl Fn(u32) -> bool) -> u32 {
+    let mut longest = 0;
+    while too_long - longest > 1 {
+        let middle = longest.midpoint(too_long);
+        if fits(middle) {
+            longest = middle;
+        } else {
+            too_long = middle;
+        }
+    }
+    longest
+}
+
+/// Whole hours or multiples of five minutes, where that costs at most a twentieth.
+fn rounded_down(minutes: u32) -> u32 {
+    let step = [60, 5].into_iter().find(|step| minutes >= 20 * step).unwrap_or(1);
+    minutes / step * step
 }
 
 /// Each is half of the one before. A number that the user has left open stays open.
