@@ -2,6 +2,7 @@
 
 mod dynamic_nodes;
 mod job;
+mod maintenance;
 mod node;
 mod partition;
 mod power_exclusions;

@@ -2,10 +2,11 @@
 
 use muster_dialect::date;
 use muster_fields::request::reservation::{Wrong, check_complete, read};
-use muster_proto::durable::{DeleteReservation, PutReservation};
+use muster_proto::durable::{DeleteReservation, PutReservation, ReservationFlag};
 use muster_proto::wire::request;
 
 use super::super::{Control, change};
+use super::maintenance::warn_of_jobs;
 use crate::connect::{Refusal, block_on, now_ms, zone};
 
 /// `create reservation …`, `create reservation=NAME …`
@@ -79,7 +80,17 @@ fn send(control: &Control, put: PutReservation) -> Result<Result<String, Refusal
             .reporter
             .info("warning: MaxStartDelay is only stored and shown: jobs with --signal=R: stay out of a reservation");
     }
-    Ok(block_on(change(&reach, request::Body::PutReservation(put))).map(|done| done.message))
+    let adds_maintenance = put.add_flags().any(|flag| flag == ReservationFlag::Maint);
+    let is_moved = !put.create && (put.start_ms.is_some() || put.nodes.is_some());
+    let updated = put.name.clone();
+    let result = block_on(change(&reach, request::Body::PutReservation(put))).map(|done| done.message);
+    if let Ok(created) = &result
+        && (adds_maintenance || is_moved)
+    {
+        let name = if updated.is_empty() { created } else { &updated };
+        block_on(warn_of_jobs(&reach, name, control.reporter));
+    }
+    Ok(result)
 }
 
 fn tell(control: &Control, wrong: Wrong, what: &str) -> u8 {
