@@ -26,6 +26,7 @@ mod trust;
 
 mod audit;
 mod automation;
+mod interruption;
 mod job_text;
 mod order;
 mod placement;

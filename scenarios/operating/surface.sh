@@ -203,6 +203,7 @@ audit --json --job 1
 waste --json --since now-1hours --until now+1hours --account none
 waste --clusters plain
 waste --now --json
+waste --failures --json
 LINES
 # The command of --power is one word.
 must muster simulate trace --json --power 'set site --cpu-watts 100'

@@ -8,15 +8,13 @@ use muster_proto::wire::ListHistory;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::account_tree::AccountTree;
 use super::efficiency::{gpus, profile, used_cpu_ms};
 use super::measured::{is_cpu_time_complete, used_mem_bytes};
+use super::report_scope::ReportScope;
 use crate::records::{Job, RunSink};
 
 const ROOT: &str = "root";
-/// A question names at most so many accounts. With more, it asks for the jobs of all, and the others are left out here.
-const ASKED_ACCOUNTS_MAX: usize = 1_000;
-const MS_IN_HOUR: f64 = 3_600_000.0;
+pub(super) const MS_IN_HOUR: f64 = 3_600_000.0;
 
 /// The runs that have ended in a period. The most idle GPU hours come first, and then the most idle CPU hours.
 #[derive(Serialize, JsonSchema)]
@@ -63,54 +61,43 @@ pub struct WasteRow {
 
 /// Adds up the runs of a [`Waste`]. A run counts with its whole length, in the period in which it has ended.
 pub struct WasteSums {
-    tree: AccountTree,
-    named: Vec<String>,
-    period_ms: Range<u64>,
+    scope: ReportScope,
     users: BTreeMap<String, WasteRow>,
     accounts: BTreeMap<String, WasteRow>,
     has_root_run: bool,
 }
 
 impl WasteSums {
-    /// `named` are the accounts whose jobs count. The accounts above them get no row, because it would lack their other jobs.
-    pub fn new(tree: AccountTree, named: Vec<String>, period_ms: Range<u64>) -> Self {
-        Self { tree, named, period_ms, users: BTreeMap::new(), accounts: BTreeMap::new(), has_root_run: false }
+    /// The accounts above the named ones get no row, because it would lack their other jobs.
+    pub fn new(scope: ReportScope) -> Self {
+        Self { scope, users: BTreeMap::new(), accounts: BTreeMap::new(), has_root_run: false }
     }
 
     /// The question whose answer it takes.
     pub fn question(&self) -> ListHistory {
-        let accounts = self.tree.with_sub_accounts(&self.named);
-        ListHistory {
-            accounts: if accounts.len() > ASKED_ACCOUNTS_MAX { Vec::new() } else { accounts },
-            start_ms: self.period_ms.start,
-            end_ms: self.period_ms.end,
-            duplicates: true,
-            in_detail: true,
-            ..ListHistory::default()
-        }
+        ListHistory { in_detail: true, ..self.scope.question() }
     }
 
     pub fn finish(mut self) -> Waste {
-        if !self.named.is_empty() {
-            self.accounts.retain(|account, _| self.tree.is_within(account, &self.named));
+        let ReportScope { tree, named, period_ms } = self.scope;
+        if !named.is_empty() {
+            self.accounts.retain(|account, _| tree.is_within(account, &named));
         } else if !self.has_root_run {
             self.accounts.remove(ROOT);
         }
-        let Range { start: since_ms, end: until_ms } = self.period_ms;
+        let Range { start: since_ms, end: until_ms } = period_ms;
         Waste { since_ms, until_ms, users: worst_first(self.users), accounts: worst_first(self.accounts) }
     }
 }
 
 impl RunSink for WasteSums {
     fn add(&mut self, job: Job, _: Bytes) {
-        if !job.is_placed() || job.row.end_ms == 0 || !self.period_ms.contains(&job.row.end_ms) {
-            return;
-        }
-        if !self.named.is_empty() && !self.tree.is_within(&job.spec.policy.account, &self.named) {
+        let has_ended_then = job.row.end_ms != 0 && self.scope.period_ms.contains(&job.row.end_ms);
+        if !job.is_placed() || !has_ended_then || !self.scope.has_account_of(&job) {
             return;
         }
         self.users.entry(job.spec.identity.user_name.clone()).or_default().add(&job);
-        for account in self.tree.lineage(&job.spec.policy.account) {
+        for account in self.scope.tree.lineage(&job.spec.policy.account) {
             self.accounts.entry(account.to_owned()).or_default().add(&job);
         }
         self.has_root_run |= job.spec.policy.account == ROOT;
@@ -166,11 +153,12 @@ mod tests {
     use muster_proto::durable::{Profile, ProfileInterval};
     use muster_proto::wire::AccountPlace;
 
+    use super::super::AccountTree;
     use super::super::testing::{add_step, ended};
     use super::*;
 
     fn waste(jobs: impl IntoIterator<Item = Job>, tree: AccountTree, named: &[String]) -> Waste {
-        let mut sums = WasteSums::new(tree, named.to_vec(), 0..u64::MAX);
+        let mut sums = WasteSums::new(ReportScope { tree, named: named.to_vec(), period_ms: 0..u64::MAX });
         jobs.into_iter().for_each(|job| sums.add(job, Bytes::new()));
         sums.finish()
     }
@@ -193,7 +181,7 @@ mod tests {
     fn an_account_may_have_any_number_of_sub_accounts() {
         let place = |number| AccountPlace { name: format!("project{number}"), parent: "faculty".to_owned() };
         let tree = AccountTree::of(&Vec::from_iter((0..20_000).map(place)));
-        let mut sums = WasteSums::new(tree, vec!["faculty".to_owned()], 0..u64::MAX);
+        let mut sums = WasteSums::new(ReportScope { tree, named: vec!["faculty".to_owned()], period_ms: 0..u64::MAX });
         assert_eq!(sums.question().accounts, [""; 0]);
         for account in ["project7", "other"] {
             sums.add(ended(JobState::Completed, |job| job.spec.policy.account = account.to_owned()), Bytes::new());

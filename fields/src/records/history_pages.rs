@@ -53,6 +53,8 @@ pub struct LaterRuns {
 pub struct HistoryPages<S> {
     pub sink: S,
     pub later_runs: LaterRuns,
+    /// Whether `PrivateData` lets the reader see only some jobs.
+    pub hides_jobs: bool,
     /// SLUIDs and restarts.
     from_queue: BTreeSet<(u64, u32)>,
     /// The tasks that were listed as a part of their array, by its SLUID. They may get records of their own meanwhile.
@@ -77,12 +79,19 @@ pub fn next_page(asked: &ListHistory, answer: &PackedJobs) -> Result<Option<List
 
 impl<S: RunSink> HistoryPages<S> {
     pub fn new(sink: S) -> Self {
-        Self { sink, later_runs: LaterRuns::default(), from_queue: BTreeSet::new(), waiting_tasks: BTreeMap::new() }
+        Self {
+            sink,
+            later_runs: LaterRuns::default(),
+            hides_jobs: false,
+            from_queue: BTreeSet::new(),
+            waiting_tasks: BTreeMap::new(),
+        }
     }
 
     /// Takes the next page.
     pub fn read(&mut self, page: &PackedJobs) -> Result<(), PageError> {
         let queue_rows = page.page_end.as_ref().map_or(0, |end| end.queue_rows as usize);
+        self.hides_jobs |= page.page_end.as_ref().is_some_and(|end| end.hides_jobs);
         for at in 0..page.len() {
             let (job, encoded) = page.whole_job(at).map_err(|_| PageError::Damaged)?;
             if self.was_listed(&job.row) {

@@ -17,6 +17,7 @@ mod doctor;
 mod drain;
 mod env;
 mod erase_user;
+mod failures;
 mod fence;
 mod fence_text;
 mod filter;

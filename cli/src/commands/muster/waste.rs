@@ -1,19 +1,22 @@
 //! `muster waste`: what users and accounts were given, against what they used.
 
-use muster_fields::own::{Waste, WasteRow, WasteSums};
+use std::ops::Range;
+
+use muster_fields::own::{ReportScope, Waste, WasteRow, WasteSums};
 use serde_json::json;
 
 use super::audit::time_ms;
 use super::clusters::{self, CLUSTERS};
 use super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::table::aligned;
-use super::{REPORTER, idle_gpus, print, told};
+use super::{REPORTER, failures, idle_gpus, print, told};
 use crate::connect::{Reach, Refusal, local, now_ms};
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("waste", run)
     .about("", "compare what users and accounts were given with what they used, idle GPUs first")
     .options(&[
         flag("now", "list the GPUs that are allocated and idle now, in the jobs that you may cancel"),
+        flag("failures", "show what interrupted runs have cost, by cause and by node"),
         valued("since", "TIME", "the start of the period, such as 2026-12-01 or now-30days (default: now-7days)"),
         valued("until", "TIME", "the end of the period"),
         valued("account", "NAMES", "count only the jobs of these accounts and their sub-accounts"),
@@ -22,7 +25,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("waste", run)
     ])
     .details(
         "A run counts in the period in which it has ended. An account includes its sub-accounts.\n\
-         \"-\" means that nothing was measured.",
+         \"-\" means that nothing was measured, or that a figure is not known.",
     )];
 
 const ABOUT_NOW: &str = "\nRunning jobs are not included. --now lists their idle GPUs.\n";
@@ -30,33 +33,54 @@ const ABOUT_NOW: &str = "\nRunning jobs are not included. --now lists their idle
 fn run(arguments: &Arguments<'_>) -> u8 {
     let accounts: Vec<String> =
         arguments.values("account").flat_map(|list| list.split(',')).map(str::to_lowercase).collect();
+    if arguments.has("now") && arguments.has("failures") {
+        return told("--now and --failures are different reports: give one of them");
+    }
     if arguments.has("now") {
         return idle_gpus::run(arguments, accounts);
     }
-    let (since_ms, until_ms) = match period(arguments) {
+    let period_ms = match period(arguments) {
         Ok(period) => period,
         Err(why) => return told(&why),
     };
-    clusters::for_each(arguments, None, async |reach| match ask(reach, &accounts, since_ms, until_ms).await {
-        Ok(waste) if arguments.json() => print(&clusters::document(json!(waste), reach)),
-        Ok(waste) => print(&(as_text(&waste) + ABOUT_NOW)),
+    clusters::for_each(arguments, None, async |reach| match report(arguments, reach, &accounts, &period_ms).await {
+        Ok(text) => print(&text),
         Err(refusal) => refusal.report(REPORTER, &refusal.text),
     })
 }
 
-async fn ask(reach: &Reach, accounts: &[String], since_ms: u64, until_ms: u64) -> Result<Waste, Refusal> {
-    let sums = WasteSums::new(reach.client.account_tree().await?, accounts.to_vec(), since_ms..until_ms);
-    Ok(reach.client.read_history(sums.question(), &reach.cluster, sums).await?.sink.finish())
+async fn report(
+    arguments: &Arguments<'_>,
+    reach: &Reach,
+    accounts: &[String],
+    period_ms: &Range<u64>,
+) -> Result<String, Refusal> {
+    let scope = ReportScope {
+        tree: reach.client.account_tree().await?,
+        named: accounts.to_vec(),
+        period_ms: period_ms.clone(),
+    };
+    if arguments.has("failures") {
+        let report = failures::ask(reach, scope).await?;
+        return Ok(if arguments.json() {
+            clusters::document(json!(report), reach)
+        } else {
+            failures::as_text(&report)
+        });
+    }
+    let sums = WasteSums::new(scope);
+    let waste = reach.client.read_history(sums.question(), &reach.cluster, sums).await?.sink.finish();
+    Ok(if arguments.json() { clusters::document(json!(waste), reach) } else { as_text(&waste) + ABOUT_NOW })
 }
 
-fn period(arguments: &Arguments<'_>) -> Result<(u64, u64), String> {
+fn period(arguments: &Arguments<'_>) -> Result<Range<u64>, String> {
     let now_ms = now_ms();
     let since_ms = time_ms("--since", arguments.value("since").unwrap_or("now-7days"), now_ms)?;
     let until_ms = arguments.value("until").map_or(Ok(now_ms), |text| time_ms("--until", text, now_ms))?;
     if since_ms >= until_ms {
         return Err("--since must be before --until".to_owned());
     }
-    Ok((since_ms, until_ms))
+    Ok(since_ms..until_ms)
 }
 
 fn as_text(waste: &Waste) -> String {

@@ -24,7 +24,7 @@ pub(crate) fn records(series: Series) -> RecordList {
         Series::Reservations => vec![row(60, Some(30), course())],
         Series::Deletions => Vec::new(),
     };
-    RecordList { records, now_ms: NOW_MS }
+    RecordList { records, now_ms: NOW_MS, kept_since_ms: 0 }
 }
 
 fn transaction(actor: &str, user: &str) -> About {

@@ -1,22 +1,17 @@
-//! One view of a job: its records, why it waits or has ended, and what it has used. Also the waste of all jobs.
+//! One view of a job: its records, why it waits or has ended, and what it has used.
 
 use muster_dialect::errno;
 use muster_fields::Problem;
-use muster_fields::own::{JobEfficiency, JobRecords, JobUsage, JobView, WasteSums, Why, explain};
-use muster_fields::records::{Job, PackedJobs, first_page};
+use muster_fields::own::{JobEfficiency, JobRecords, JobUsage, JobView, Why, explain};
+use muster_fields::records::{Job, PackedJobs};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
 use muster_proto::wire::{ListHistory, LiveUse, MeasureJobs, WhyJob};
 
-use super::accounts::account_tree;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
-use crate::rest::query::{number, wrong};
 use crate::rest::slurm::{named_job, target_of};
-
-/// The period of the waste without `since`.
-const WASTE_S: u64 = 7 * 86_400;
 
 pub(super) async fn view(call: &mut RestCall) -> Result<Answer, Problem> {
     let records = records(call).await?;
@@ -76,19 +71,6 @@ async fn measure(call: &RestCall, question: MeasureJobs) -> Result<LiveUse, Prob
         Reply::LiveUse(live) => Ok(live),
         _ => Err(unexpected()),
     }
-}
-
-pub(super) async fn waste(call: &mut RestCall) -> Result<Answer, Problem> {
-    let until_ms = number::<u32>(call, "until")?.map_or(call.now_ms(), |seconds| u64::from(seconds) * 1_000);
-    let since_ms = number::<u32>(call, "since")?.map(|seconds| u64::from(seconds) * 1_000);
-    let since_ms = since_ms.unwrap_or(until_ms.saturating_sub(WASTE_S * 1_000));
-    if since_ms >= until_ms {
-        return Err(wrong("since", "Expected a time before \"until\""));
-    }
-    let named: Vec<String> = call.parameters("accounts").map(str::to_lowercase).collect();
-    let sums = WasteSums::new(account_tree(call).await?, named, since_ms..until_ms);
-    let pages = call.read_history(first_page(sums.question()), sums, |_| Ok(())).await?;
-    Ok(Answer::own(&pages.sink.finish()))
 }
 
 /// All that the id in the path means.

@@ -16,6 +16,7 @@ mod nodes;
 mod queue_history;
 mod table;
 mod usage_tree;
+mod waste;
 
 pub(crate) use queue_history::sample_queue_loop;
 pub(super) use table::OPERATIONS;

@@ -1,17 +1,22 @@
 //! The operations below `/muster/v1`.
 
 use muster_fields::own::draft::{Merged, OldDraft};
-use muster_fields::own::{IdleGpus, JobEfficiency, JobUsage, JobView, Topology, Waste, Why, doctor::Report};
+use muster_fields::own::{Failures, IdleGpus, JobEfficiency, JobUsage, JobView, Topology, Waste, Why, doctor::Report};
 
 use super::change::Changed;
 use super::{
     accounts, audit, check, configuration, controllers, doctor, draft, external, job_files, jobs, node_jobs, nodes,
-    queue_history, usage_tree,
+    queue_history, usage_tree, waste,
 };
 use crate::rest::operation::{Operation, Parameter, operation};
 
 const LIVE: Parameter = ("live", "true: ask the nodes about the running steps. Only for users who may cancel the job.");
 const UNTIL: Parameter = ("until", "Seconds since the epoch. The default is now.");
+const WASTE: &[Parameter] = &[
+    ("since", "Seconds since the epoch. The default gives 7 days."),
+    UNTIL,
+    ("accounts", "Only jobs of these accounts and their sub-accounts."),
+];
 
 pub(in crate::rest) static OPERATIONS: &[Operation] = &[
 operation!(GET "muster/status" controllers::status, "Read the status of the controllers").own_answer::<controllers::Controllers>().list("replicas"),
@@ -45,10 +50,14 @@ operation!(POST "muster/draft/check" draft::check, "Say where the lines and the 
 operation!(POST "muster/draft/submit" draft::submit, "Submit a script with options of sbatch")
     .own_body::<draft::DraftForm>()
     .own_answer::<draft::SubmittedDraft>(),
-operation!(GET "muster/waste" jobs::waste, "List what users and accounts were given, against what they used")
-    .query(&[("since", "Seconds since the epoch. The default gives 7 days."), UNTIL, ("accounts", "Only jobs of these accounts and their sub-accounts.")])
+operation!(GET "muster/waste" waste::unused, "List what users and accounts were given, against what they used")
+    .query(WASTE)
     .own_answer::<Waste>()
     .list("users"),
+operation!(GET "muster/waste/failures" waste::failures, "List what interrupted runs have cost, by cause and by node")
+    .query(WASTE)
+    .own_answer::<Failures>()
+    .list("nodes"),
 operation!(GET "muster/idle-gpus" node_jobs::idle_gpus, "List the GPUs that are allocated and idle now")
     .query(&[("accounts", "Only jobs of these accounts, and of those below them."), ("node", "Only this node.")])
     .own_answer::<IdleGpus>()

@@ -63,7 +63,7 @@ pub(crate) async fn history_page(
     let is_complete = has_room && reader.read_history(&context, &mut rows).await?;
     let next = if is_complete { None } else { Some(reader.position) };
     let (rows, later_runs) = rows.finish();
-    let page_end = Some(HistoryPageEnd { next, queue_rows, later_runs });
+    let page_end = Some(HistoryPageEnd { next, queue_rows, later_runs, hides_jobs: !sees_all });
     Ok((rows, JobList { jobs: Vec::new(), index, now_ms: context.now_ms, page_end }))
 }
 

@@ -8,7 +8,6 @@ use muster_proto::durable::{Attempt, FaultKind};
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, is_ending};
-use crate::cluster::tables::restart::is_fault_of_node;
 
 /// Restarts of a job without `--max-restarts`: enough for a month with an interruption every eight hours.
 const RESTARTS_DEFAULT: u32 = 100;
@@ -64,7 +63,7 @@ impl Cluster {
         }
 
         let is_followed = job.is_followed_by(interruption.kind(), now_ms);
-        let is_own_failure = is_followed || !is_fault_of_node(interruption);
+        let is_own_failure = is_followed || !interruption.is_fault_of_node();
         next.node_faults = before.map_or(0, |it| it.node_faults) + u32::from(!is_own_failure);
         let failures = next.short_runs.saturating_sub(next.node_faults);
         if is_own_failure {

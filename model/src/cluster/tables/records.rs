@@ -34,6 +34,16 @@ impl RecordTable {
         self.rows.range(base(series).max(record) + 1..base(series) + SERIES_KEYS)
     }
 
+    /// Since when no record of the series was dropped for the limit of their number; 0: none was.
+    pub fn complete_since_ms(&self, series: Series) -> u64 {
+        let newest = self.after(series, 0).next_back().map_or(0, |row| row.record);
+        let last_dropped = newest.saturating_sub(kept(series));
+        if last_dropped <= base(series) {
+            return 0;
+        }
+        self.after(series, last_dropped).next().map_or(0, |row| row.start_ms)
+    }
+
     /// The records of a reservation, the newest first.
     pub(crate) fn of_reservation(&self, id: u32) -> impl Iterator<Item = &RecordRow> {
         self.of_reservation.range((id, 0)..=(id, u64::MAX)).rev().filter_map(|(_, record)| self.get(*record))

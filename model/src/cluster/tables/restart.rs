@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{EndCause, FaultKind, HoldKind, Interruption, JobRow, JobSpec};
+use muster_proto::durable::{EndCause, HoldKind, JobRow, JobSpec};
 
 use crate::cluster::tables::job::{Job, is_ending, is_suspended};
 use crate::policy::priority::Priorities;
@@ -133,7 +133,7 @@ pub(crate) fn is_expedited(row: &JobRow, spec: &JobSpec) -> bool {
     if row.hold() != HoldKind::None || attempt.forfeits_priority {
         return false;
     }
-    let is_own_fault = attempt.interruption.as_deref().is_some_and(|it| !is_fault_of_node(it));
+    let is_own_fault = attempt.interruption.as_deref().is_some_and(|it| !it.is_fault_of_node());
     let is_refused_by_node = attempt.cause() == EndCause::LaunchFailed && !is_own_fault;
     if is_refused_by_node || matches!(attempt.cause(), EndCause::NodeFail | EndCause::Preempted) {
         return spec.expedite || spec.auto_resume;
@@ -141,9 +141,4 @@ pub(crate) fn is_expedited(row: &JobRow, spec: &JobSpec) -> bool {
     let limit_ms = u64::from(spec.timing.time_limit_s.unwrap_or(UNLIMITED)) * 1_000;
     let has_time_left = row.recovery.as_ref().is_some_and(|recovery| recovery.ran_ms < limit_ms);
     spec.auto_resume && attempt.interruption.is_some() && has_time_left
-}
-
-/// Whether a node was the cause, and not the job itself.
-pub fn is_fault_of_node(interruption: &Interruption) -> bool {
-    !matches!(interruption.kind(), FaultKind::Hang | FaultKind::Exit)
 }

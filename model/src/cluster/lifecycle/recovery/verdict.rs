@@ -11,7 +11,6 @@ use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, has_returned, is_ending};
-use crate::cluster::tables::restart::is_fault_of_node;
 
 /// Wait statuses of tasks that were ended because another task had failed.
 const ENDED_BY_SRUN: [u32; 2] = [9, 15];
@@ -34,7 +33,7 @@ impl Cluster {
         let is_bad = is_bad_exit(ending) || (covers_all_failures && is_unlaunched);
         // A script that was told to leave may exit with 0 after its checkpoint.
         let has_left = attempt.leaves_ms != 0 && ending.cause == EndCause::Exited;
-        let is_on_bad_node = attempt.interruption.as_deref().is_some_and(is_fault_of_node);
+        let is_on_bad_node = attempt.interruption.as_deref().is_some_and(Interruption::is_fault_of_node);
         if is_on_bad_node && (is_bad || has_left) {
             return Ending { cause: EndCause::NodeFail, requeue: job.may_requeue(), ..ending };
         }
@@ -140,7 +139,7 @@ impl Cluster {
     /// Sets `FailedNode` of an attempt that a node has interrupted.
     pub(crate) fn name_failed_node(&mut self, sluid: u64) {
         let interruption = self.jobs.get(sluid).and_then(|job| job.newest_attempt()?.interruption.as_deref());
-        let Some(name) = interruption.filter(|it| is_fault_of_node(it)).map(|it| it.node.clone()) else { return };
+        let Some(name) = interruption.filter(|it| it.is_fault_of_node()).map(|it| it.node.clone()) else { return };
         self.edit_job(sluid, |row| {
             if let Some(attempt) = row.attempts.last_mut() {
                 attempt.failed_node = name;
