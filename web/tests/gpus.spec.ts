@@ -38,6 +38,15 @@ test("a mixed site counts GPUs where it has them, also those with shards and on 
   await expect(headers(page, "Running and planned jobs")).toHaveText(["Job", "Name", "User", "CPUs", /now/]);
 });
 
+test("the failures of a node are in GPU hours, with its time out of service", async ({ page }) => {
+  sh('scontrol update NodeName=n3 State=DRAIN Reason="<b>new fan</b>"');
+  await logIn(page, "alice", "failures");
+  await expect(headers(page, "By node")).toContainText(["Node", "Runs", "GPU hours", "Hours out", "Last reason"]);
+  await expect(row(page, "n3")).toContainText("<b>new fan</b>");
+  await expect(page.getByText("last checkpoint is not included")).toBeVisible();
+  sh("scontrol update NodeName=n3 State=RESUME");
+});
+
 test("usage is in GPU hours, unless the user chooses another resource", async ({ page }) => {
   for (const view of ["usage?days=2&tres=gres/gpu", "usage?days=2"]) {
     await logIn(page, "alice", view);

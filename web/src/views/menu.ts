@@ -1,6 +1,7 @@
 // All views, as the menu groups them.
 import type { FunctionComponent } from "preact";
 import { Accounts } from "./accounts/accounts";
+import { Failures } from "./accounts/failures";
 import { Limits } from "./accounts/limits";
 import { QosList } from "./accounts/qos";
 import { Usage } from "./accounts/usage";
@@ -54,6 +55,7 @@ export const MENU: Record<string, Entry[]> = {
     { path: "qos", title: "QOS", View: QosList, icon: "M2 5h12M2 11h12M6 3v4m4 2v4" },
     { path: "usage", title: "Usage", View: Usage, icon: "M2 2v12h12M5 10l3-4 2 2 4-4" },
     { path: "waste", title: "Waste", View: Waste, icon: "M3 4h10M6 4V2h4v2M4 4l1 10h6l1-10" },
+    { path: "failures", title: "Failures", View: Failures, icon: "M9 2L4 9h4l-1 5 5-7H8z" },
   ],
   Cluster: [
     { path: "controllers", title: "Controllers", View: Controllers, icon: "M6 2h4v4H6zM2 10h4v4H2zM10 10h4v4h-4z" },
