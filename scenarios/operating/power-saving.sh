@@ -34,3 +34,14 @@ await 30 '*v2' cat "$RECORDS/resumefail"
 await 15 'PENDING' queued "$JOB"
 await 15 1 shown job "$JOB" Restarts
 expect 'down~ ResumeTimeout reached' "$(sinfo -h -p late -o '%T %E')"
+
+# A job that recovers wakes a sleeping node as its replacement.
+cancel_all
+rm hold
+echo SlurmctldParameters=enable_expedited_requeue >>"$SLURM_CONF"
+must scontrol reconfigure
+await 30 'idle~' states n1
+submit alice -n2 --auto-resume
+await 15 'RUNNING n2' queued "$JOB" '%T %N'
+must scontrol update NodeName=n2 State=DOWN Reason=fan
+await 30 'RUNNING n1' queued "$JOB" '%T %N'
