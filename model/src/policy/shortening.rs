@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use muster_proto::durable::{Allocation, ReservationFlag};
+use muster_proto::durable::{Allocation, ReservationFlag, Timing};
 
 use crate::policy::reservation::{Reservation, Reservations};
 use crate::policy::reserved::{COMMIT_DELAY_MS, Stay};
@@ -12,32 +12,63 @@ use crate::resources::licenses::Licenses;
 
 /// A shorter run would probably write no checkpoint.
 const LIMIT_S_MIN: u32 = 10 * 60;
+/// A job computes for at least so long before it gets its `--signal`.
+const BEFORE_SIGNAL_S_MIN: u32 = 5 * 60;
 const MINUTE_MS: u64 = 60_000;
 
-/// The time limits that end when a reservation begins, the shortest first. `full` is the job with its whole limit.
-pub(crate) fn shorter_limits_s(all: &Reservations, full: &Stay) -> BTreeSet<u32> {
-    let limits = coming(all, full).map(|it| minutes_until_s(it.row.start_ms, full.now_ms));
-    limits.filter(|limit_s| *limit_s >= LIMIT_S_MIN).collect()
+/// A job that starts now, and that would have its full time limit.
+pub(crate) struct FullRun<'a> {
+    all: &'a Reservations,
+    stay: Stay<'a>,
+    licenses: &'a Licenses,
 }
 
-/// The start of a reservation that needs these nodes or licenses when the shorter limit ends. `None`: there is none, so
-/// the job may not be shortened to it.
-pub(crate) fn reservation_after_ms(
-    all: &Reservations,
-    full: &Stay,
-    allocation: &Allocation,
-    licenses: &Licenses,
-    limit_s: u32,
-) -> Option<u64> {
-    if limit_s < LIMIT_S_MIN {
-        return None;
+impl<'a> FullRun<'a> {
+    /// `own` is the reservation that the job uses.
+    pub(crate) fn new(
+        all: &'a Reservations,
+        own: Option<&'a Reservation>,
+        licenses: &'a Licenses,
+        now_ms: u64,
+        limit_s: u32,
+    ) -> Self {
+        // A `Stay` may reach into a reservation by this delay, but the scheduler plans without it.
+        let limit_s = limit_s.saturating_add((COMMIT_DELAY_MS / 1_000) as u32);
+        Self { all, stay: Stay::new(own, now_ms, limit_s), licenses }
     }
-    let end_ms = full.now_ms + u64::from(limit_s) * 1_000;
-    let begins_then = |it: &Reservation| (end_ms - COMMIT_DELAY_MS..end_ms + MINUTE_MS).contains(&it.row.start_ms);
-    let needs_nodes = |it: &Reservation| allocation.nodes.iter().any(|part| full.loses_node_to(it, part.node));
-    let needs_licenses = |it: &Reservation| licenses.keys().any(|name| it.licenses.contains_key(name));
-    let in_the_way = coming(all, full).filter(|it| begins_then(it) && (needs_nodes(it) || needs_licenses(it)));
-    in_the_way.map(|it| it.row.start_ms).min()
+
+    /// The time limits that end when a reservation begins, the shortest first.
+    pub(crate) fn shorter_limits_s(&self, least_s: u32) -> BTreeSet<u32> {
+        let limits = self.coming().map(|it| minutes_until_s(it.row.start_ms, self.stay.now_ms));
+        limits.filter(|limit_s| *limit_s >= least_s).collect()
+    }
+
+    /// The start of a reservation that needs the job's resources when the shorter limit ends. `None`: there is none, so
+    /// the job may not be shortened to it.
+    pub(crate) fn reservation_after_ms(&self, allocation: &Allocation, limit_s: u32) -> Option<u64> {
+        let end_ms = self.stay.now_ms + u64::from(limit_s) * 1_000;
+        let then = end_ms.saturating_sub(COMMIT_DELAY_MS)..end_ms + MINUTE_MS;
+        let nodes: Vec<u32> = allocation.nodes.iter().map(|part| part.node).collect();
+        self.starts_in_the_way_ms(&nodes).filter(|start_ms| then.contains(start_ms)).min()
+    }
+
+    /// The starts of the reservations that need these nodes, or the job's licenses, before the job would end.
+    pub(crate) fn starts_in_the_way_ms(&self, nodes: &[u32]) -> impl Iterator<Item = u64> {
+        let needs_nodes = move |it: &Reservation| nodes.iter().any(|node| self.stay.loses_node_to(it, *node));
+        let needs_licenses = move |it: &Reservation| self.licenses.keys().any(|name| it.licenses.contains_key(name));
+        self.coming().filter(move |it| needs_nodes(it) || needs_licenses(it)).map(|it| it.row.start_ms)
+    }
+
+    /// The reservations that begin before the job would end.
+    fn coming(&self) -> impl Iterator<Item = &Reservation> {
+        self.all.iter().map(|it| &**it).filter(|it| is_coming(it, self.stay.now_ms) && self.stay.meets(it))
+    }
+}
+
+/// The shortest time limit that such a job may get.
+pub(crate) fn least_limit_s(timing: &Timing) -> u32 {
+    let lead_s = timing.warn.map_or(0, |warn| warn.seconds_before);
+    LIMIT_S_MIN.max(lead_s.saturating_add(BEFORE_SIGNAL_S_MIN))
 }
 
 /// The whole minutes between two times, in seconds.
@@ -48,9 +79,4 @@ pub(crate) fn minutes_until_s(until_ms: u64, now_ms: u64) -> u32 {
 /// Whether the reservation will begin. One with `TIME_FLOAT` never does.
 pub(crate) fn is_coming(reservation: &Reservation, now_ms: u64) -> bool {
     !reservation.has(ReservationFlag::TimeFloat) && now_ms < reservation.row.start_ms
-}
-
-/// The reservations that begin before the job would end.
-fn coming<'a>(all: &'a Reservations, full: &'a Stay) -> impl Iterator<Item = &'a Reservation> {
-    all.iter().map(|it| &**it).filter(|it| is_coming(it, full.now_ms) && full.meets(it))
 }

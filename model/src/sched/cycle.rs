@@ -44,7 +44,7 @@ use crate::sched::limits::Limits;
 use crate::sched::never::Never;
 use crate::sched::partition_cap::PartitionCap;
 use crate::sched::pending_reason::{PendingReason, Reasons};
-use crate::sched::pool::{Pool, Running, ends_within, seconds};
+use crate::sched::pool::{Pool, Running, Trial, ends_within, seconds};
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{ClassQueue, Order, Place, Queue, Scope, Skip, Turn, Walk};
 use crate::sched::reserved_reason::reserved_reason;
@@ -147,7 +147,7 @@ struct Cycle<'s> {
     jobs: &'s BTreeMap<u64, Job>,
     components: &'s BTreeMap<u64, Vec<Component>>,
     /// See [`Standing::recovering`].
-    recovering: &'s BTreeSet<u64>,
+    recovering: &'s BTreeMap<u64, u32>,
     /// Classes that are left out, with the reason.
     refused: BTreeMap<u64, &'s str>,
     known: &'s mut Known,
@@ -410,7 +410,7 @@ impl Cycle<'_> {
     ) -> Result<(), PendingReason> {
         let on_free_nodes =
             |cycle: &mut Self, shorter: &Prepared| cycle.free_room(shorter, partition, &turn.place.demand);
-        match self.shortened(turn.sluid, prepared, partition, on_free_nodes) {
+        match self.shortened(turn.sluid, prepared, partition, 0, on_free_nodes) {
             Some((shorter, room)) => self.add_placement(turn, job, &shorter, partition, room.allocation),
             None => self.contend(turn, job, prepared, partition, reason),
         }
@@ -552,7 +552,7 @@ impl Cycle<'_> {
             self.known.await_nodes(self.pool, &prepared, partition);
             if self.known.planned.insert(turn.sluid) {
                 self.known.shares.add(self.limits.shares, &turn.queue.class, &turn.place.scope.partition);
-                let opening = self.plan_start(key, &prepared);
+                let opening = self.plan_start(turn.sluid, key, &prepared, partition);
                 self.estimate(&mut reason, opening);
             }
         } else if !matches!(reason.reason, Reason::Licenses | Reason::PowerNotAvail) {
@@ -571,9 +571,18 @@ impl Cycle<'_> {
         }
     }
 
-    fn plan_start(&mut self, key: (u64, usize), prepared: &Prepared) -> Option<Opening> {
+    fn plan_start(
+        &mut self,
+        sluid: u64,
+        key: (u64, usize),
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+    ) -> Option<Opening> {
         self.pool.watts.searches += 1;
-        let opening = self.plans.get(&key)?.earliest(self.pool, self.pool.now)?;
+        let full = self.plans.get(&key)?.earliest(self.pool, self.pool.now);
+        let earliest = |cycle: &mut Self, shorter: &Prepared| cycle.earliest_in(Trial::new(), shorter, partition);
+        let (shorter, opening) = self.earlier_opening(sluid, prepared, partition, full, earliest)?;
+        let prepared = shorter.as_ref().unwrap_or(prepared);
         if self.take_planned_start(&prepared.scope, opening.start) {
             self.keep_free(prepared, &opening);
         }

@@ -77,8 +77,8 @@ struct JobRecord {
     is_polled: bool,
     /// See [`Cluster::may_seek_restart`].
     may_seek_restart: bool,
-    /// See [`Cluster::may_shorten`].
-    may_shorten: bool,
+    /// See [`Cluster::least_shortened_s`].
+    least_shortened_s: Option<u32>,
     /// What it counts for, while it runs.
     counted: Option<(Owner, JobLoad)>,
 }
@@ -126,9 +126,9 @@ impl Update {
         let may_seek_restart = cluster.may_seek_restart(job, self.now_ms, failing);
         // Limits and pauses change without an event for this job.
         let is_polled = is_polled || job.awaits_move();
-        let may_shorten = cluster.may_shorten(job) && !job.state().is_finished();
+        let least_shortened_s = if job.state().is_finished() { None } else { cluster.least_shortened_s(job) };
         let record =
-            JobRecord { job: job.clone(), further, readiness, is_polled, may_seek_restart, may_shorten, counted };
+            JobRecord { job: job.clone(), further, readiness, is_polled, may_seek_restart, least_shortened_s, counted };
         self.jobs.insert(job.sluid(), Some(record));
     }
 
@@ -343,11 +343,10 @@ impl Standing {
         let nodes = parts.filter(|part| !node_is_over(part)).filter_map(|part| inventory.position_of(part.node));
         self.put_running(sluid, running, nodes);
         self.put_restart(sluid, job.map(Arc::as_ref), record.as_ref().is_some_and(|record| record.may_seek_restart));
-        if record.as_ref().is_some_and(|record| record.may_shorten) {
-            self.recovering.insert(sluid);
-        } else {
-            self.recovering.remove(&sluid);
-        }
+        match record.as_ref().and_then(|record| record.least_shortened_s) {
+            Some(least_s) => self.recovering.insert(sluid, least_s),
+            None => self.recovering.remove(&sluid),
+        };
         let further = record.iter().flat_map(|record| &record.further);
         let is_delayed = job.into_iter().chain(further).any(|job| delays_boot(job, &inventory, self.now_ms));
         match is_delayed || record.as_ref().is_some_and(|record| record.is_polled) {

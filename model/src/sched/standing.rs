@@ -136,8 +136,8 @@ pub struct Standing {
     pub(super) claims: BTreeMap<u64, Claim>,
     /// For the jobs that wait with the priority of a restart: the priority that preemption compares.
     pub(super) ordinary_priorities: BTreeMap<u64, u32>,
-    /// The jobs that a coming reservation may shorten, because they recover from a fault.
-    pub(super) recovering: BTreeSet<u64>,
+    /// The jobs that a coming reservation may shorten, because they recover from a fault, each with its least limit in seconds.
+    pub(super) recovering: BTreeMap<u64, u32>,
     /// Jobs that keep their nodes after a fault, by sluid.
     pub(super) restarts: BTreeMap<u64, Restart>,
     /// What priorities depend on.

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{EndCause, HoldKind, JobRow, JobSpec};
+use muster_proto::durable::{EndCause, HoldKind, JobRow, JobSpec, early_end::Cause};
 
 use crate::cluster::tables::job::{Job, is_ending, is_suspended};
 use crate::policy::priority::Priorities;
@@ -133,12 +133,17 @@ pub(crate) fn is_expedited(row: &JobRow, spec: &JobSpec) -> bool {
     if row.hold() != HoldKind::None || attempt.forfeits_priority {
         return false;
     }
+    // Without its shortened run, the job would have waited for the end of the reservation as the first.
+    if matches!(attempt.early_end.as_ref().and_then(|it| it.cause.as_ref()), Some(Cause::ComingReservation(_))) {
+        return true;
+    }
     let is_own_fault = attempt.interruption.as_deref().is_some_and(|it| !it.is_fault_of_node());
     let is_refused_by_node = attempt.cause() == EndCause::LaunchFailed && !is_own_fault;
     if is_refused_by_node || matches!(attempt.cause(), EndCause::NodeFail | EndCause::Preempted) {
         return spec.expedite || spec.auto_resume;
     }
-    let limit_ms = u64::from(spec.timing.time_limit_s.unwrap_or(UNLIMITED)) * 1_000;
+    let limit_s = if attempt.shortened_until_ms == 0 { spec.timing.time_limit_s } else { Some(attempt.asked_limit_s) };
+    let limit_ms = u64::from(limit_s.unwrap_or(UNLIMITED)) * 1_000;
     let has_time_left = row.recovery.as_ref().is_some_and(|recovery| recovery.ran_ms < limit_ms);
     spec.auto_resume && attempt.interruption.is_some() && has_time_left
 }

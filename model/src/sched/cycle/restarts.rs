@@ -11,6 +11,7 @@ use muster_dialect::state::Reason;
 use muster_proto::durable::Allocation;
 
 use super::Cycle;
+use super::shortened::LATE_START_S;
 use crate::cluster::{MOVES_MAX, RestartStage};
 use crate::inventory::InventoryPartition;
 use crate::sched::availability::{Planned, Precedence};
@@ -113,7 +114,8 @@ impl<'s> Cycle<'s> {
                 return Some((wish.clone(), room));
             }
         }
-        wishes.iter().find_map(|wish| self.shortened(sluid, wish, partition, find))
+        let margin_s = if may_preempt || restart.stage != RestartStage::Waiting { LATE_START_S } else { 0 };
+        wishes.iter().find_map(|wish| self.shortened(sluid, wish, partition, margin_s, find))
     }
 
     /// The positions of the attempt's nodes that the job may get again, with what is kept on each.
@@ -249,9 +251,14 @@ impl<'s> Cycle<'s> {
         partition: &InventoryPartition,
         healthy: &[u32],
     ) {
-        let opening = self.earliest_restart(sluid, restart, prepared, partition);
+        let earliest = |cycle: &mut Self, job: &Prepared| cycle.earliest_restart(sluid, restart, job, partition);
+        let with_full_limit = earliest(self, prepared);
+        let (shorter, opening) = self.earlier_opening(sluid, prepared, partition, with_full_limit, earliest).unzip();
+        let shorter = shorter.flatten();
+        let prepared = shorter.as_ref().unwrap_or(prepared);
         self.keep_own_nodes(sluid, restart);
         if let Some(opening) = &opening {
+            self.known.planned.insert(sluid);
             let own: crate::resources::BitSet = healthy.iter().copied().collect();
             let nodes = opening.nodes.iter().copied().filter(|(position, _)| !own.contains(*position)).collect();
             self.keep_free(prepared, &Opening { start: opening.start, nodes });
@@ -283,6 +290,16 @@ impl<'s> Cycle<'s> {
         for position in self.contention.running.get(&sluid).iter().flat_map(|own| &own.positions) {
             trial.insert(*position, self.pool.try_node(*position, &job.newcomer(0), Some(Precedence::Plain), fate));
         }
+        self.earliest_in(trial, prepared, partition)
+    }
+
+    /// The earliest start of a job that differs from its class, while the nodes are as in `trial`.
+    pub(super) fn earliest_in(
+        &mut self,
+        mut trial: Trial,
+        prepared: &Prepared,
+        partition: &InventoryPartition,
+    ) -> Option<Opening> {
         let usable = &self.known.nodes_of(self.pool, &prepared.scope, partition).usable;
         let mut plan = ClassPlan::new(Arc::new(prepared.clone()));
         self.pool.during(&mut trial, |pool| {

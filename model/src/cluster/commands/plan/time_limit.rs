@@ -8,8 +8,7 @@ use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::policy::deadline::time_left_s;
 use crate::policy::partition::{default_time_limit_s, time_limit_s};
-use crate::policy::reserved::Stay;
-use crate::policy::shortening::reservation_after_ms;
+use crate::policy::shortening::FullRun;
 use crate::resources::{JobClass, UNLIMITED};
 
 impl Cluster {
@@ -30,7 +29,7 @@ impl Cluster {
 
     /// The start of the reservation for which the scheduler has shortened a restart. `None`: it has not, or may not.
     pub(super) fn shortened_until_ms(&self, job: &Job, placement: &Placement) -> Option<u64> {
-        if placement.time_limit_s == 0 || !self.may_shorten(job) {
+        if placement.time_limit_s < self.least_shortened_s(job)? {
             return None;
         }
         let (class, allocation) = (&job.interned().class, placement.allocation.as_ref()?);
@@ -39,9 +38,10 @@ impl Cluster {
             return None;
         }
         let all = self.reservations.in_force();
-        let full = Stay::new(all.get(&allocation.reservation).map(|it| &**it), self.now_ms(), full_s);
+        let own = all.get(&allocation.reservation).map(|it| &**it);
         let licenses = self.borrow_inventory().needed_licenses(&class.request.licenses)?;
-        reservation_after_ms(all, &full, allocation, &licenses, placement.time_limit_s)
+        FullRun::new(all, own, &licenses, self.now_ms(), full_s)
+            .reservation_after_ms(allocation, placement.time_limit_s)
     }
 
     /// Returns the limit that the job had before, seconds; 0: it stays.

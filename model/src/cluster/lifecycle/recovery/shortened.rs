@@ -1,12 +1,13 @@
 //! The run of a job that has restarted with a shorter time limit before a reservation (`policy/shortening.rs`).
 
+use muster_dialect::step::StepId;
 use muster_proto::durable::{EarlyEnd, EndCause, early_end::Cause};
 
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
-use crate::policy::shortening::minutes_until_s;
+use crate::policy::shortening::{least_limit_s, minutes_until_s};
 
 /// A node sends `--signal` by its own count of the time limit, which can be so far ahead.
 const SIGNAL_LEAD_MS: u64 = 2_000;
@@ -19,14 +20,15 @@ impl Job {
 }
 
 impl Cluster {
-    /// Whether the job's next run follows a fault, and may be shortened. `--time-min` has its own rule, and the
-    /// components of a heterogeneous job start only together.
-    pub(crate) fn may_shorten(&self, job: &Job) -> bool {
-        self.has(Feature::ShortenedRestarts)
+    /// The shortest time limit that a reservation may leave the job's next run. `None`: that run follows no fault.
+    /// `--time-min` has its own rule, and the components of a heterogeneous job start only together.
+    pub(crate) fn least_shortened_s(&self, job: &Job) -> Option<u32> {
+        let may_shorten = self.has(Feature::ShortenedRestarts)
             && job.recovers()
             && job.newest_attempt().is_some_and(|attempt| attempt.interruption.is_some())
             && job.spec().timing.time_min_s == 0
-            && !job.is_het()
+            && !job.is_het();
+        if may_shorten { Some(least_limit_s(&job.spec().timing)) } else { None }
     }
 
     /// The run begins now. The boot of its nodes and their prologs have used a part of the time until the reservation.
@@ -57,16 +59,24 @@ impl Cluster {
         Ending { cause: EndCause::Requeued, wait_status: 0, requeue: true, ..ending }
     }
 
-    /// A script that has got its `--signal` may exit with any status after its checkpoint.
+    /// A script that has got its `--signal` may exit after its checkpoint. `--auto-resume` restarts a failed one anyway.
     fn ends_for_limit(&self, job: &Job, ending: Ending) -> bool {
         let end_ms = ending.at_ms.unwrap_or(self.now_ms());
         if ending.cause == EndCause::Timeout {
             return self.was_at_limit(job, end_ms);
         }
-        let Some(warn) = job.spec().timing.warn.filter(|warn| warn.signal != 0) else { return false };
-        let before_ms = u64::from(warn.seconds_before) * 1_000 + SIGNAL_LEAD_MS;
-        let was_warned = job.limit_ends_ms().is_some_and(|limit_ms| end_ms + before_ms >= limit_ms);
+        let is_own_failure = ending.wait_status != 0 && job.spec().auto_resume;
         let was_stopped = job.live_attempt().is_some_and(|attempt| attempt.stop_signal_ms != 0);
-        ending.cause == EndCause::Exited && was_warned && !was_stopped
+        ending.cause == EndCause::Exited && was_warned(job, end_ms) && !is_own_failure && !was_stopped
     }
+}
+
+/// Without `B:`, only the steps of `srun` get the signal.
+fn was_warned(job: &Job, at_ms: u64) -> bool {
+    let Some(warn) = job.spec().timing.warn.filter(|warn| warn.signal != 0) else { return false };
+    let Some(limit_ms) = job.limit_ends_ms() else { return false };
+    let signal_ms = limit_ms.saturating_sub(u64::from(warn.seconds_before) * 1_000 + SIGNAL_LEAD_MS);
+    let has_reached = |end_ms: u64| end_ms == 0 || end_ms >= signal_ms;
+    let mut steps = job.steps().all().filter(|step| StepId(step.id()).is_normal());
+    at_ms >= signal_ms && (warn.batch_only || steps.any(|step| has_reached(step.progress.end_ms)))
 }

@@ -125,8 +125,14 @@ fn a_shortened_run_recovers_again() {
 
 #[test]
 fn a_script_that_exits_is_requeued_only_after_its_signal() {
-    let warn = Some(WarnSignal { signal: 10, seconds_before: 120, ..WarnSignal::default() });
-    for (warn, minutes, state) in [(warn, 59, "PENDING"), (warn, 57, "COMPLETED"), (None, 59, "COMPLETED")] {
+    let warn = |batch_only| Some(WarnSignal { signal: 10, seconds_before: 120, batch_only, ..WarnSignal::default() });
+    let cases = [
+        (warn(true), 59, "EXPEDITING"),
+        (warn(true), 57, "COMPLETED"),
+        (warn(false), 59, "COMPLETED"),
+        (None, 59, "COMPLETED"),
+    ];
+    for (warn, minutes, state) in cases {
         let (mut site, sluid) = struck("", changed(resuming(2), |spec| spec.timing.warn = warn));
         pass_minutes(&mut site, minutes);
         site.finish(sluid, 0);
@@ -147,4 +153,72 @@ fn a_limit_that_its_owner_sets_ends_the_job() {
     pass_minutes(&mut site, 30);
     site.release(sluid, &[0, 2]);
     assert_eq!(site.scene.long_state(sluid), "TIMEOUT");
+}
+
+#[test]
+fn a_limit_that_reaches_into_the_reservation_by_seconds_is_shortened_too() {
+    let mut site = Site::new("");
+    let sluid = site.start(changed(resuming(2), |spec| spec.timing.time_limit_s = Some(3_600)));
+    site.reserve("ALL", 60);
+    site.scene.later(40_000);
+    site.strike(sluid);
+    assert_eq!(site.runs_for(sluid), Some(59));
+}
+
+#[test]
+fn a_run_is_not_shortened_to_the_lead_of_its_signal() {
+    let warn = Some(WarnSignal { signal: 10, seconds_before: 3_500, ..WarnSignal::default() });
+    let (site, sluid) = struck("", changed(resuming(2), |spec| spec.timing.warn = warn));
+    assert_eq!(site.runs_for(sluid), None);
+}
+
+#[test]
+fn nodes_that_become_free_one_after_the_other_are_kept_for_a_shortened_run() {
+    for waited_minutes in [0, 11] {
+        let mut site = Site::new("");
+        let sluid = site.start(resuming(2));
+        let lasting = |minutes: u32| changed(plain(2), |spec| spec.timing.time_limit_s = Some(minutes * 60));
+        let one = |minutes| changed(lasting(minutes), |spec| spec.request = on_nodes(1).request);
+        site.start(lasting(300));
+        let [first, second] = [20, 30].map(|minutes| site.start(one(minutes)));
+        let later = site.start(one(120));
+        site.reserve("ALL", 600);
+        site.set_state(0, "DOWN");
+        site.strike(sluid);
+        pass_minutes(&mut site, waited_minutes);
+        site.finish(first, 0);
+        assert_eq!(site.runs_for(later), None);
+        site.finish(second, 0);
+        assert_eq!(site.nodes_of(sluid), [4, 5]);
+    }
+}
+
+#[test]
+fn a_shortened_run_keeps_the_advantages_of_a_restart() {
+    let mut site = Site::new("");
+    let sluid = site.start(resuming(6));
+    let other = site.start(plain(5));
+    pass_minutes(&mut site, 180);
+    site.reserve("ALL", 60);
+    for _ in 0..2 {
+        site.finish(sluid, FAILED);
+        assert!(site.runs_for(sluid).is_some_and(|minutes| minutes <= 60), "a failure of its script");
+        pass_minutes(&mut site, 15);
+    }
+    pass_minutes(&mut site, 30);
+    site.release(sluid, &[0, 1, 2, 3, 4, 5]);
+    pass_minutes(&mut site, 61);
+    assert_eq!([sluid, other].map(|sluid| site.runs_for(sluid)), [Some(DAY), None], "after the maintenance");
+}
+
+#[test]
+fn no_job_is_preempted_shortly_before_the_reservation() {
+    for (minutes, state) in [(19, "RUNNING"), (21, "COMPLETING")] {
+        let mut site = Site::new("PreemptType=preempt/partition_prio\nPreemptMode=CANCEL");
+        let sluid = site.start(resuming(2));
+        let victim = site.start(changed(plain(4), |spec| spec.policy.partitions = "low".to_owned()));
+        site.reserve("ALL", minutes);
+        site.strike(sluid);
+        assert_eq!(site.scene.long_state(victim), state);
+    }
 }
