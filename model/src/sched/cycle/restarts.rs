@@ -33,6 +33,9 @@ impl<'s> Cycle<'s> {
     pub(super) fn serve_restarts(&mut self, queue: &Queue, restarts: &BTreeMap<u64, Restart>) {
         for (sluid, restart) in restarts {
             self.keep_own_nodes(*sluid, restart);
+            if matches!(restart.stage, RestartStage::Undecided | RestartStage::Ending) {
+                self.keep_limits(restart);
+            }
         }
         let decided = restarts.iter().filter(|(_, restart)| restart.seeks_nodes && !restart.is_pausing);
         // Each search looks at a whole partition. The others keep their nodes, and get their turn when these have started.
@@ -148,6 +151,17 @@ impl<'s> Cycle<'s> {
         self.known.contest.claimants.insert(sluid);
     }
 
+    /// A run stops counting for the limits of its account and QOS when its work ends. While the job keeps its nodes, it
+    /// keeps its room within these limits too, or its user's next job would take that.
+    fn keep_limits(&mut self, restart: &Restart) {
+        let scopes = self.scopes.clone();
+        let Some(partition) = scopes.get(&restart.place.scope) else { return };
+        if self.now_ms < restart.until_ms {
+            // A job that is over a limit has no room to keep.
+            let _ = self.accounts.start(&restart.class, &restart.allocation, partition, &self.inventory, self.now_ms);
+        }
+    }
+
     fn free_own_nodes(&mut self, sluid: u64, restart: &Restart) {
         for (position, plan) in self.healthy_parts(restart) {
             if !self.pool.has_part_of(position, sluid) {
@@ -222,7 +236,7 @@ impl<'s> Cycle<'s> {
                 return self.add_placement(turn, job, prepared, partition, room.allocation).ok();
             }
             Some(turn) => self.keep(turn, prepared, partition, &room.allocation).ok()?,
-            // The old attempt still counts for the job's limits.
+            // The job counts for its limits already.
             None => self.withhold(sluid, prepared, &self.not_yet_own(sluid, &room.allocation)),
         }
         if restart.stage == RestartStage::Moving && is_free && !restart.is_leaving {
@@ -264,6 +278,7 @@ impl<'s> Cycle<'s> {
             self.keep_free(prepared, &Opening { start: opening.start, nodes });
         }
         if restart.stage == RestartStage::Waiting {
+            self.keep_limits(restart);
             let mut reason = if self.pool.has_licenses(prepared) {
                 reserved_reason(self.pool, prepared, partition, self.now_ms)
                     .unwrap_or(PendingReason::of(Reason::Resources))
