@@ -28,7 +28,6 @@ mod network;
 mod peers;
 mod platform;
 mod server;
-mod session_tokens;
 mod slurm_key;
 mod symlinks;
 mod tasks;
@@ -48,7 +47,7 @@ pub use client::{
 pub use connections::shares::{Holder, Share, Shares};
 pub use credentials::{
     Bearer, CredentialCheck, CredentialError, Credentials, Expect, HealthState, Munge, NoAuth, ResumeKey, Speaker,
-    make_key_sample, seal, seal_claim, seal_for, test_key_sample, verify,
+    make_key_sample, seal, seal_claim, test_key_sample, verify,
 };
 pub use descriptors::close_on_exec;
 pub use early_signals::EarlySignals;
@@ -65,7 +64,6 @@ pub use network::{
 pub use peers::peer::Peer;
 pub use platform::{FreeMemory, Platform, Random, WallClock};
 pub use server::{PortKind, divert_relays, serve, serve_for};
-pub use session_tokens::{SESSION_ID_BYTES, SESSION_KEY_BYTES, SessionKey, Window};
 pub use slurm_key::{DaemonAuth, KeyClient, KeyFiles, RunFolder};
 pub use symlinks::link_flags;
 pub use tasks::spawn;

@@ -259,8 +259,7 @@ mod tests {
             let _reset = stream.read_to_end(&mut asked);
             asked
         });
-        let signed =
-            Signed { credential: b"c".to_vec().into(), request: b"r".to_vec().into(), session: None, age_ms: None };
+        let signed = Signed { credential: b"c".to_vec().into(), request: b"r".to_vec().into(), age_ms: None };
         let result = call(connect(address), &signed, Duration::from_secs(20));
         assert!(peer.join().expect("it ends").starts_with(PREFACE));
         result
@@ -281,8 +280,7 @@ mod tests {
     fn a_hanging_peer_is_given_up_soon() {
         let hanging = TcpListener::bind("127.0.0.1:0").expect("a port");
         let address = hanging.local_addr().expect("it has one").to_string();
-        let signed =
-            Signed { credential: b"c".to_vec().into(), request: b"r".to_vec().into(), session: None, age_ms: None };
+        let signed = Signed { credential: b"c".to_vec().into(), request: b"r".to_vec().into(), age_ms: None };
         let (begun, answer_max) = (Instant::now(), Duration::from_secs(600));
         assert_eq!(call(connect(address), &signed, answer_max), CallResult::Silent);
         assert!(begun.elapsed() < answer_max / 2, "a hanging peer sends no settings");

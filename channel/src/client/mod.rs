@@ -18,7 +18,6 @@ mod outcome;
 mod race;
 mod retries;
 mod route;
-mod session_tokens;
 mod snapshot;
 mod transport;
 mod unary;

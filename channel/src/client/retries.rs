@@ -10,7 +10,6 @@ use tokio::time::{Instant, timeout};
 use super::last_controller::LastController;
 use super::outcome::{CREDENTIAL_EXPIRED, CREDENTIAL_INVALID, CallError, Outcome, unable};
 use super::route::{Route, STALL};
-use super::session_tokens::SessionTokens;
 use super::transport::{ClientOptions, Encoded, PAUSE_FIRST, Transport};
 use super::unary;
 use crate::credentials::Credentials;
@@ -32,7 +31,6 @@ pub(super) const PATIENCE_FACTOR: u32 = 4;
 #[derive(Clone)]
 pub struct Client {
     pub(super) transport: Transport,
-    tokens: Arc<SessionTokens>,
     still_serves: Option<StillServes>,
     /// `None`: a refused credential ends the call.
     on_refused_credential: Option<RefusalListener>,
@@ -86,7 +84,6 @@ impl Client {
     pub fn new(platform: Platform, credentials: Arc<dyn Credentials>, options: ClientOptions) -> Self {
         Self {
             transport: Transport::new(platform, credentials, options),
-            tokens: Arc::default(),
             still_serves: None,
             on_refused_credential: None,
         }
@@ -119,14 +116,6 @@ impl Client {
     #[must_use]
     pub fn with_connection_of(mut self, other: &Self) -> Self {
         self.transport.warm = other.transport.warm.clone();
-        self
-    }
-
-    /// The same client with session tokens, for many requests. `reader` is the uid of SlurmUser, from this host's
-    /// configuration and name service. It must not come from a controller, because this user can read the keys.
-    #[must_use]
-    pub fn with_passes(mut self, reader: u32) -> Self {
-        self.tokens = Arc::new(SessionTokens::for_reader(reader));
         self
     }
 
@@ -343,17 +332,9 @@ impl Client {
 
     async fn send(&self, route: &Route, question: &Question) -> Result<Outcome, CallError> {
         let (transport, address) = (&self.transport, route.address.as_str());
-        let mut signed = match self.tokens.sign(transport, route, &question.encoded).await? {
-            Some(signed) => signed,
-            None => transport.sign(address, &question.encoded).await?,
-        };
+        let mut signed = transport.sign(address, &question.encoded).await?;
         signed.age_ms = Some(question.age_ms(transport.now()));
-        let answer = self.within_try(address, Box::pin(unary::call(route.channel.clone(), signed.clone()))).await;
-        if let Ok(Ok(reply)) = &answer
-            && let Some(reply::Body::Failure(Failure { session_is_void: true, .. })) = &reply.get_ref().body
-        {
-            self.tokens.forget(address, &signed).await;
-        }
+        let answer = self.within_try(address, Box::pin(unary::call(route.channel.clone(), signed))).await;
         match answer {
             Err(_) => Ok(Outcome::Silent),
             Ok(Err(status)) => Outcome::of_status(&status),

@@ -3,11 +3,9 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use muster_proto::wire::controller_client::ControllerClient;
 use muster_proto::wire::{Claim, Failure, Request, Signed, reply, request};
 use prost::Message;
 use tokio::time::{Instant, sleep};
-use tonic::transport::Channel;
 
 use super::last_controller::LastController;
 use super::outcome::{CallError, Outcome};
@@ -16,7 +14,6 @@ use super::route::{NoRoute, Route, RouteFinder};
 use crate::credentials::{Credentials, seal};
 use crate::names::Names;
 use crate::platform::Platform;
-use crate::{MESSAGE_BYTES_MAX, REPLY_BYTES_MAX};
 
 /// How long a request id stays valid for execution. A later repeat is refused, never carried out. The cluster accepts ids that are valid
 /// for up to five minutes of its own time.
@@ -113,7 +110,7 @@ impl Transport {
     }
 
     /// The content of the credential for `request`.
-    pub(super) fn claim(&self, address: &str, request: &Encoded) -> Claim {
+    fn claim(&self, address: &str, request: &Encoded) -> Claim {
         Claim {
             cluster: self.options.cluster.clone(),
             request_id: request.id.to_vec().into(),
@@ -150,12 +147,6 @@ impl Transport {
         let is_doubtful = age.is_some() || matches!(body, reply::Body::Failure(_));
         let next = controllers.first().filter(|_| is_doubtful).map_or(address, String::as_str);
         last.remember(next, controllers);
-    }
-
-    pub(super) fn grpc(&self, channel: Channel) -> ControllerClient<Channel> {
-        ControllerClient::new(channel)
-            .max_encoding_message_size(MESSAGE_BYTES_MAX)
-            .max_decoding_message_size(REPLY_BYTES_MAX)
     }
 
     /// The connection of the last answer, if it is a direct one with this controller, else a new one.

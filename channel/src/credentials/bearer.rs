@@ -28,10 +28,6 @@ impl Credentials for Bearer {
         Ok(self.0.clone())
     }
 
-    fn wrap_for(&self, _payload: &[u8], _reader: u32) -> Result<Bytes, CredentialError> {
-        Err(CredentialError::Unavailable("auth/jwt cannot carry a secret".into()))
-    }
-
     fn unwrap(&self, _credential: &[u8]) -> Result<(Vec<u8>, u32, u32), CredentialError> {
         Err(CredentialError::Invalid("auth/jwt cannot check credentials".into()))
     }

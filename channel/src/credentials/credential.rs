@@ -62,11 +62,6 @@ pub trait Credentials: Send + Sync + 'static {
     /// # Errors
     /// [`CredentialError::Unavailable`] if munge does not answer.
     fn wrap(&self, payload: &[u8]) -> Result<Bytes, CredentialError>;
-    /// The same, encrypted, so that only processes of `reader` can unwrap it (and root, where munge allows that).
-    ///
-    /// # Errors
-    /// [`CredentialError::Unavailable`], also if this cannot be done.
-    fn wrap_for(&self, payload: &[u8], reader: u32) -> Result<Bytes, CredentialError>;
     /// The payload, uid and gid of a credential.
     ///
     /// # Errors
@@ -117,22 +112,7 @@ pub async fn seal(
 ) -> Result<Signed, CredentialError> {
     let payload = seal_claim(&request, claim).encode_to_vec();
     let credential = on_own_thread(credentials, move |credentials| credentials.wrap(&payload)).await?;
-    Ok(Signed { credential, request: request.into(), session: None, age_ms: None })
-}
-
-/// The same with a secret in `claim`, which only `reader` can read.
-///
-/// # Errors
-/// As [`seal`].
-pub async fn seal_for(
-    credentials: &Arc<dyn Credentials>,
-    request: Vec<u8>,
-    claim: Claim,
-    reader: u32,
-) -> Result<Signed, CredentialError> {
-    let payload = seal_claim(&request, claim).encode_to_vec();
-    let credential = on_own_thread(credentials, move |credentials| credentials.wrap_for(&payload, reader)).await?;
-    Ok(Signed { credential, request: request.into(), session: None, age_ms: None })
+    Ok(Signed { credential, request: request.into(), age_ms: None })
 }
 
 /// Checks that `signed` is fresh, unaltered and meant for us, and returns its sender.

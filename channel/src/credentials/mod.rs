@@ -11,7 +11,7 @@ mod resume_key;
 
 pub use bearer::Bearer;
 pub(crate) use credential::CREDENTIAL_BYTES_MAX;
-pub use credential::{CredentialError, Credentials, Expect, Speaker, seal, seal_claim, seal_for, verify};
+pub use credential::{CredentialError, Credentials, Expect, Speaker, seal, seal_claim, verify};
 pub use health::{CredentialCheck, HealthState};
 pub use key_sample::{make_key_sample, test_key_sample};
 pub use munge::Munge;

@@ -61,11 +61,6 @@ impl Credentials for NoAuth {
         Ok(credential.into())
     }
 
-    /// Where any uid is accepted, nothing can be kept secret.
-    fn wrap_for(&self, payload: &[u8], _reader: u32) -> Result<Bytes, CredentialError> {
-        self.wrap(payload)
-    }
-
     fn unwrap(&self, credential: &[u8]) -> Result<(Vec<u8>, u32, u32), CredentialError> {
         let rest = credential.strip_prefix(PREFIX);
         let rest = rest.ok_or_else(|| CredentialError::Invalid("not one of auth/none".into()))?;

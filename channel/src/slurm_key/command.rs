@@ -36,9 +36,9 @@ impl KeyClient {
         Self { signer: Signer::new(keys), folder, uses_client_ids, has_given_up: AtomicBool::new(false) }
     }
 
-    fn sign(&self, payload: &[u8], reader: Option<u32>) -> Result<Bytes, CredentialError> {
+    fn sign(&self, payload: &[u8]) -> Result<Bytes, CredentialError> {
         let wants_user = self.uses_client_ids && Claim::decode(payload).is_ok_and(|it| is_for_controller(&it.audience));
-        let request = SignRequest { wants_user, ..request_of(payload, reader) };
+        let request = SignRequest { wants_user, ..request_of(payload) };
         let no_key = match &self.signer {
             Ok(signer) => return signer.sign_own(request),
             Err(why) => why,
@@ -69,11 +69,7 @@ impl KeyClient {
 
 impl Credentials for KeyClient {
     fn wrap(&self, payload: &[u8]) -> Result<Bytes, CredentialError> {
-        self.sign(payload, None)
-    }
-
-    fn wrap_for(&self, payload: &[u8], reader: u32) -> Result<Bytes, CredentialError> {
-        self.sign(payload, Some(reader))
+        self.sign(payload)
     }
 
     fn unwrap(&self, _credential: &[u8]) -> Result<(Vec<u8>, u32, u32), CredentialError> {

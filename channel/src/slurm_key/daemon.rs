@@ -89,9 +89,6 @@ impl KeyDaemon {
     fn accept(&self, credential: &[u8]) -> Result<KeyCredential, CredentialError> {
         let open = |age| envelope::open(&self.signer.keys(age), credential, now_s());
         let (content, id) = open(KEYS_FRESH).or_else(|_| open(NEW_KEY_FRESH))?;
-        if content.reader.is_some_and(|uid| uid != nix::unistd::geteuid().as_raw()) {
-            return Err(CredentialError::Invalid("it is for another user".into()));
-        }
         let mut replays = self.replays.lock().unwrap_or_else(PoisonError::into_inner);
         replays.accept(id, content.uid, content.made_s, now_s()).map(|()| content)
     }
@@ -101,14 +98,7 @@ impl Credentials for KeyDaemon {
     fn wrap(&self, payload: &[u8]) -> Result<Bytes, CredentialError> {
         match self.signing_munge() {
             Some(munge) => munge.wrap(payload),
-            None => self.signer.sign_own(request_of(payload, None)),
-        }
-    }
-
-    fn wrap_for(&self, payload: &[u8], reader: u32) -> Result<Bytes, CredentialError> {
-        match self.signing_munge() {
-            Some(munge) => munge.wrap_for(payload, reader),
-            None => self.signer.sign_own(request_of(payload, Some(reader))),
+            None => self.signer.sign_own(request_of(payload)),
         }
     }
 

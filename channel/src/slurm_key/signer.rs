@@ -36,9 +36,9 @@ impl Signer {
     }
 
     pub(super) fn sign(&self, request: SignRequest, uid: u32, gid: u32) -> Result<Bytes, String> {
-        let SignRequest { payload, reader, wants_user } = request;
+        let SignRequest { payload, wants_user } = request;
         let user = if wants_user { self.users.get(uid)? } else { None };
-        let content = KeyCredential { uid, gid, made_s: now_s(), payload, reader, user };
+        let content = KeyCredential { uid, gid, made_s: now_s(), payload, user };
         Ok(envelope::seal(&self.keys(KEYS_FRESH), &content)?.into())
     }
 
@@ -58,8 +58,8 @@ impl Signer {
     }
 }
 
-pub(super) fn request_of(payload: &[u8], reader: Option<u32>) -> SignRequest {
-    SignRequest { payload: Bytes::copy_from_slice(payload), reader, wants_user: false }
+pub(super) fn request_of(payload: &[u8]) -> SignRequest {
+    SignRequest { payload: Bytes::copy_from_slice(payload), wants_user: false }
 }
 
 pub(super) fn unavailable(why: String) -> CredentialError {

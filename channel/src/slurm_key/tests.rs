@@ -98,6 +98,4 @@ async fn a_daemon_signs_for_a_command_without_the_key() {
     assert_eq!((payload, uid, gid), (claim, geteuid().as_raw(), getegid().as_raw()));
     assert_eq!(user.map(|it| it.name), User::from_uid(geteuid()).unwrap().map(|it| it.name));
     assert_eq!(daemon.unwrap(&credential), Err(CredentialError::Replayed));
-    let is_readable_for = |reader| daemon.unwrap(&command.wrap_for(b"key", reader).unwrap()).is_ok();
-    assert!(is_readable_for(uid) && !is_readable_for(uid + 1));
 }

@@ -148,17 +148,6 @@ async fn garbage_is_invalid_not_a_panic() {
     }
 }
 
-#[test]
-fn only_its_reader_can_decode_a_secret() {
-    let munged = Munged::start();
-    let credentials = munged.credentials();
-    let own = nix::unistd::geteuid().as_raw();
-    let secret = credentials.wrap_for(b"the key", own).unwrap();
-    assert_eq!(credentials.unwrap(&secret).unwrap(), (b"the key".to_vec(), own, nix::unistd::getegid().as_raw()));
-    let of_other = credentials.wrap_for(b"the key", own + 1).unwrap();
-    assert!(matches!(credentials.unwrap(&of_other), Err(CredentialError::Invalid(_))));
-}
-
 #[tokio::test]
 async fn a_thousand_concurrent_credentials_are_made_in_turn() {
     let munged = Munged::start();

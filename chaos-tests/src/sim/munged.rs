@@ -39,10 +39,6 @@ impl Credentials for Munged {
         self.ask()?.wrap(payload)
     }
 
-    fn wrap_for(&self, payload: &[u8], reader: u32) -> Result<Bytes, CredentialError> {
-        self.ask()?.wrap_for(payload, reader)
-    }
-
     fn unwrap(&self, credential: &[u8]) -> Result<(Vec<u8>, u32, u32), CredentialError> {
         self.ask()?.unwrap(credential)
     }

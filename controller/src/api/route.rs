@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use muster_proto::durable::command;
 use muster_proto::wire::{Pong, reply, request};
-use tokio::time::Instant;
 
 use super::audit::Checked;
-use super::call::{ApiReply, ApiResult, Call};
+use super::call::{ApiReply, Call};
 use super::init;
 use super::state_check::require_current_state;
 use crate::context::ControllerContext;
@@ -24,7 +23,8 @@ pub(super) async fn route(
     use request::Body;
     let result = match body {
         Body::Ping(_) => Ok(pong(controller)),
-        Body::GetSessionToken(_) => issue_token(controller, caller),
+        // A client that gets no token sends a credential with each request.
+        Body::GetSessionToken(_) => Err(Refusal::denied()),
         Body::InitCluster(request) => Box::pin(init::found(controller, caller, request)).await,
         body => {
             let member = controller.member().ok_or_else(|| not_a_member(controller))?;
@@ -49,13 +49,6 @@ pub(super) async fn route(
 pub(super) fn not_a_member(controller: &ControllerContext) -> Refusal {
     tracing::debug!(name = controller.name(), "a request came before this controller was a member of the cluster");
     Refusal::any_controller()
-}
-
-fn issue_token(controller: &ControllerContext, caller: &Caller) -> ApiResult {
-    let key = caller.token_key.as_ref().ok_or_else(Refusal::denied)?;
-    let (random, user) = (&controller.platform.random, (caller.uid, caller.gid));
-    let issued = controller.auth.session_tokens.issue(random, user, &key.0, Instant::now());
-    issued.map(reply::Body::IssuedToken).ok_or_else(Refusal::denied)
 }
 
 fn pong(controller: &ControllerContext) -> reply::Body {

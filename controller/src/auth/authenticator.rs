@@ -1,4 +1,4 @@
-//! Checks credentials, session tokens and web tokens.
+//! Checks credentials and web tokens.
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -15,10 +15,9 @@ use sha2::{Digest, Sha256};
 use tokio::time::Instant;
 
 use super::administrators::Administrators;
-use super::session_tokens::SessionTokens;
 use super::token_files::WebTokens;
 use super::web_tokens::{NO_KEY, TokenRules};
-use crate::request::{Caller, Refusal, TokenKey};
+use crate::request::{Caller, Refusal};
 use crate::services::health::Health;
 use crate::services::users::{User, Users, UsersError};
 use crate::services::{Counters, add_one};
@@ -31,7 +30,6 @@ const NAME_BYTES_MAX: usize = 256;
 /// See the module.
 pub(crate) struct Authenticator {
     pub(crate) credentials: Arc<dyn Credentials>,
-    pub(crate) session_tokens: SessionTokens,
     pub(crate) web_tokens: WebTokens,
     pub(crate) wall_ms: WallClock,
     pub(crate) administrators: Administrators,
@@ -52,7 +50,6 @@ impl Authenticator {
         let left = |age_ms: u64| Duration::from_millis(VALIDITY_MS.saturating_sub(age_ms));
         let valid_until = signed.age_ms.map(|age_ms| Instant::now() + left(age_ms));
         let web_token = Bearer::token_in(&signed.credential);
-        let by_token = signed.session.is_some() || web_token.is_some();
         let mut token_user = None;
         let mut speaker = match &web_token {
             Some(token) => {
@@ -60,7 +57,6 @@ impl Authenticator {
                 token_user = described.map(Box::new);
                 speaker_for(&user)
             }
-            None if by_token => self.session_tokens.check(signed, Instant::now())?,
             None => self.verify_own(signed).await.map_err(|why| self.refuse(why))?,
         };
         if let Some(user) = speaker.user.take() {
@@ -68,8 +64,8 @@ impl Authenticator {
         }
         self.check_peer(peer, &speaker).await?;
         let request = Request::decode(&signed.request[..]).map_err(|_| self.garbage("not a request"))?;
-        if by_token {
-            // A session's proof covers these bytes, and the id is among them. A web token is valid for any request.
+        if web_token.is_some() {
+            // A web token is valid for any request.
             speaker.claim.request_id = request.request_id.clone();
         }
         self.check(&request, &speaker)?;
@@ -84,7 +80,6 @@ impl Authenticator {
             name: String::new(),
             admin: self.administrators.is_admin(speaker.uid),
             sender: speaker.claim.sender,
-            token_key: Some(TokenKey(speaker.claim.session_key)).filter(|key| !key.0.is_empty()),
             host: request.host,
             address: peer.address.rsplit_once(':').map_or(&*peer.address, |(host, _)| host).to_owned(),
             local: request.local,

@@ -1,9 +1,8 @@
-//! Who sends a request: from a munge credential or a session token to a [`crate::request::Caller`].
+//! Who sends a request: from a credential or a web token to a [`crate::request::Caller`].
 
 mod administrators;
 mod authenticator;
 mod checked_tokens;
-mod session_tokens;
 mod token_files;
 mod token_headers;
 mod token_identity;
@@ -12,7 +11,6 @@ mod web_tokens;
 
 pub(crate) use administrators::Administrators;
 pub(crate) use authenticator::Authenticator;
-pub(crate) use session_tokens::SessionTokens;
 pub(crate) use token_files::WebTokens;
 pub(crate) use token_headers::token_in;
 pub(crate) use token_keys::token_key_things;

@@ -11,7 +11,7 @@ use muster_proto::wire::SnapshotList;
 use tokio::sync::watch;
 
 use super::replica::ReplicaContext;
-use crate::auth::{Administrators, Authenticator, SessionTokens, WebTokens};
+use crate::auth::{Administrators, Authenticator, WebTokens};
 use crate::listing::ListingCoalescer;
 use crate::services::Counters;
 use crate::services::health::Health;
@@ -206,7 +206,6 @@ fn authenticator(parts: &ControllerParts, counters: Arc<Counters>, health: Arc<H
     let own_key = parts.settings.home.as_ref().filter(|home| home.has_token_key_of(&parts.local_config.cluster_name));
     Authenticator {
         credentials: parts.credentials.clone(),
-        session_tokens: SessionTokens::default(),
         web_tokens: WebTokens::of(&parts.local_config, own_key.map(|home| home.token_key())),
         wall_ms: parts.platform.wall_ms.clone(),
         administrators: Administrators::new(own_uid),

@@ -38,22 +38,10 @@ pub(crate) struct Caller {
     pub(crate) token_user: Option<Box<ClientUser>>,
     /// A front end in this process sends at most so many rows of a listing to the caller.
     pub(crate) page_rows: Option<usize>,
-    /// The credential brought a key: the caller wants a session token.
-    pub(crate) token_key: Option<TokenKey>,
     /// Identifies the request. A repeat has the same key.
     pub(crate) key: RequestKey,
     /// After this it must not be carried out. `None`: an older command has set the time in `key`, by its wall clock.
     pub(crate) valid_until: Option<Instant>,
-}
-
-/// The secret key of a session token. `Debug` does not print it.
-#[derive(Clone)]
-pub(crate) struct TokenKey(pub(crate) bytes::Bytes);
-
-impl std::fmt::Debug for TokenKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("…")
-    }
 }
 
 impl Caller {

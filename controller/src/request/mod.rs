@@ -12,7 +12,7 @@ mod stored_row;
 mod visibility;
 
 pub(crate) use bounds::{ENVIRONMENT_BYTES_MAX, MULTI_PROG_BYTES_MAX, PROGRAM_BYTES_MAX, is_continuation, normalize};
-pub(crate) use caller::{Caller, TokenKey, peer_of};
+pub(crate) use caller::{Caller, peer_of};
 pub(crate) use kind::Kind;
 pub(crate) use read_only::only_reads;
 pub(crate) use refusal::{EAGAIN, Refusal};

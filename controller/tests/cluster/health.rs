@@ -46,9 +46,6 @@ impl Credentials for Munged {
     fn wrap(&self, payload: &[u8]) -> Result<Bytes, CredentialError> {
         self.ask(|works| works.wrap(payload))
     }
-    fn wrap_for(&self, payload: &[u8], reader: u32) -> Result<Bytes, CredentialError> {
-        self.ask(|works| works.wrap_for(payload, reader))
-    }
     fn unwrap(&self, credential: &[u8]) -> Result<(Vec<u8>, u32, u32), CredentialError> {
         self.ask(|works| works.unwrap(credential))
     }

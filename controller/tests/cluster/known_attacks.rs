@@ -5,7 +5,7 @@
 use muster_proto::durable::{JobKind, JobSpec, StepSpec};
 use muster_proto::wire::controller_client::ControllerClient;
 use muster_proto::wire::{
-    GetSessionToken, JoinCluster, MakeStep, Ping, SaveSnapshot, Signed, SnapshotPiece, Submit, reply, request, to_node,
+    JoinCluster, MakeStep, Ping, SaveSnapshot, Signed, SnapshotPiece, Submit, reply, request, to_node,
 };
 
 use crate::doors::{channel, failure, send, signed};
@@ -41,13 +41,10 @@ async fn a_captured_request_gives_nothing_at_another_controller() {
     let of_a = async |number: u8, body| signed(0, [number; 16], body, |_| {}).await;
     let list = of_a(1, request::Body::ListJobs(Default::default())).await;
     let save = of_a(2, request::Body::SaveSnapshot(SaveSnapshot {})).await;
-    let session = of_a(3, request::Body::GetSessionToken(GetSessionToken {})).await;
     for address in &addresses[1..] {
-        for captured in [&list, &session] {
-            let answer = send(address, captured.clone()).await.body;
-            let Some(reply::Body::NotLeader(hint)) = answer else { panic!("not refused: {answer:?}") };
-            assert!(hint.leader_address.is_empty() && !hint.leader_name.is_empty(), "it says its own name alone");
-        }
+        let answer = send(address, list.clone()).await.body;
+        let Some(reply::Body::NotLeader(hint)) = answer else { panic!("not refused: {answer:?}") };
+        assert!(hint.leader_address.is_empty() && !hint.leader_name.is_empty(), "it says its own name alone");
         assert!(snapshot(address, save.clone()).await.is_none());
     }
     let altered = Signed { request: of_a(1, batch("x")).await.request, ..list.clone() };

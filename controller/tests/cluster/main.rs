@@ -27,7 +27,6 @@ mod policy;
 mod relays;
 mod replicas;
 mod resume;
-mod session_tokens;
 mod shared_rows;
 mod shares;
 mod stage;

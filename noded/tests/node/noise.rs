@@ -67,13 +67,10 @@ async fn every_call_needs_a_credential_for_this_node() {
     let other_request = Signed { request: b"other"[..].into(), ..bound(right()).await };
     for (signed, word) in [
         (
-            Signed { credential: vec![1; 100].into(), request: vec![0xff; 100].into(), session: None, age_ms: None },
+            Signed { credential: vec![1; 100].into(), request: vec![0xff; 100].into(), age_ms: None },
             "invalid credential",
         ),
-        (
-            Signed { credential: vec![b'x'; 100_000].into(), request: question().into(), session: None, age_ms: None },
-            "bytes long",
-        ),
+        (Signed { credential: vec![b'x'; 100_000].into(), request: question().into(), age_ms: None }, "bytes long"),
         (other_request, "another request"),
         (bound(Claim { audience: "node:n2".into(), ..right() }).await, "another receiver"),
         (bound(Claim { audience: "controller".into(), ..right() }).await, "another receiver"),
@@ -120,12 +117,7 @@ async fn signed_garbage_is_refused() {
 async fn a_message_above_the_limit_is_refused_before_it_is_read() {
     let place = Place::new();
     let (_leader, node) = prepared(&place).await;
-    let huge = || Signed {
-        credential: b"x"[..].into(),
-        request: vec![0; 5 * 1024 * 1024].into(),
-        session: None,
-        age_ms: None,
-    };
+    let huge = || Signed { credential: b"x"[..].into(), request: vec![0; 5 * 1024 * 1024].into(), age_ms: None };
     assert_eq!(client(&node).list_pids(huge()).await.unwrap_err().code(), Code::OutOfRange);
     let attach = ToTasks { body: Some(to_tasks::Body::Attach(huge())) };
     assert_eq!(client(&node).attach(iter([attach])).await.unwrap_err().code(), Code::OutOfRange);

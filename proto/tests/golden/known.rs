@@ -95,7 +95,7 @@ known! {
         JobNodes JobNow JoinCluster Joined KeyValue LaunchStep ListFences ListHistory ListJobs ListNodes
         ListPartitions ListPids ListReplicas ListSteps MakeStep NodeAddresses NodeDetail NodeInfo
         NodeList NotLeader OpenReplica Order Output PartitionInfo
-        PartitionList IssuedToken SessionProof PidInfo PidList Ping PlanFence Pong Problem Trouble PutBlob RaftFrame ReadScript
+        PartitionList PidInfo PidList Ping PlanFence Pong Problem Trouble PutBlob RaftFrame ReadScript
         Reconfigure Registered ReplicaInfo ReplicaList ReplicaOpened Reply RequestedTres Report ReportAck Request Resize
         RpcStat SaveSnapshot Script SessionRedirect SessionRefused UpdateAttempt ShowConfig SignalTasks Signed SimilarJob SimilarRow
         SnapshotPiece Stats StatsText StepInfo StepList StepMade StepNow StepPlace Submit Submitted

@@ -52,17 +52,6 @@ pub(super) fn with_tls(site: &Site, config: &Config, platform: Platform, role: R
     Ok(platform.with_tls(tls?.as_ref()))
 }
 
-/// The same client with session tokens, for many submits.
-pub(super) fn client_with_session_tokens(site: &Site, config: &Config) -> Result<Client> {
-    Ok(client(site, config)?.with_passes(uid(&config.slurm_user)?))
-}
-
-/// The uid of a user, from the system's `id` command.
-fn uid(name: &str) -> Result<u32> {
-    let said = std::process::Command::new("id").args(["-u", name]).output()?;
-    Ok(String::from_utf8(said.stdout)?.trim().parse()?)
-}
-
 /// One job of one task that runs `true`.
 pub(super) fn job(name: &str, hold: bool) -> JobSpec {
     JobSpec {

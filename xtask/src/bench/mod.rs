@@ -99,7 +99,7 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     std::iter::once(&muster).chain(&peer).try_for_each(commands::fill)?;
     compare(commands::LISTINGS, &muster, peer.as_ref(), plan.rounds)?;
     std::iter::once(&muster).chain(&peer).try_for_each(Site::clear)?;
-    pipelined::print(&pipelined::rates(&muster)?);
+    pipelined::print(&pipelined::rate(&muster)?);
     failover::report(&muster, plan.kills)
 }
 

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use muster_channel::Client;
 
-use super::caller::{client, client_with_session_tokens, config, submit};
+use super::caller::{client, config, submit};
 use super::cost::Spent;
 use super::site::Site;
 
@@ -19,14 +19,11 @@ pub(super) struct Rate {
     costs: String,
 }
 
-/// With a credential for each request, and with session tokens.
-pub(super) fn rates(site: &Site) -> Result<[Rate; 2]> {
+pub(super) fn rate(site: &Site) -> Result<Rate> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let credentials = runtime.block_on(flood(site, false))?;
+    let rate = runtime.block_on(flood(site))?;
     site.clear()?;
-    let pass = runtime.block_on(flood(site, true))?;
-    site.clear()?;
-    Ok([credentials, pass])
+    Ok(rate)
 }
 
 /// `cargo xtask bench pipelined`: only these measurements.
@@ -34,22 +31,19 @@ pub(crate) fn run() -> Result<()> {
     let site = Site::muster()?;
     println!("machine: {}", super::disk::machine());
     println!("disk: {:.0} fsyncs/s", super::disk::fsyncs(&site)?);
-    let rates = rates(&site)?;
-    print(&rates);
-    for (name, rate) in ["credentials", "pass"].iter().zip(&rates) {
-        println!("microseconds of processor time a submit, {name}: {}", rate.costs);
-    }
+    let rate = rate(&site)?;
+    print(&rate);
+    println!("microseconds of processor time a submit: {}", rate.costs);
     Ok(())
 }
 
-pub(super) fn print([credentials, pass]: &[Rate; 2]) {
-    println!("\n{:<42} {:>12.0}", "durable submits/s, pipelined (256 waiting)", credentials.a_second);
-    println!("{:<42} {:>12.0}", "the same with one pass", pass.a_second);
+pub(super) fn print(rate: &Rate) {
+    println!("\n{:<42} {:>12.0}", "durable submits/s, pipelined (256 waiting)", rate.a_second);
 }
 
-async fn flood(site: &Site, passes: bool) -> Result<Rate> {
+async fn flood(site: &Site) -> Result<Rate> {
     let config = config(site)?;
-    let client = if passes { client_with_session_tokens(site, &config)? } else { client(site, &config)? };
+    let client = client(site, &config)?;
     let before = Spent::look(site);
     let end = Instant::now() + DURATION;
     let submitters: Vec<_> = (0..WAITING).map(|_| tokio::spawn(submit_until(client.clone(), end))).collect();

@@ -17,7 +17,7 @@ use muster_proto::durable::{JobSpec, Request};
 use muster_proto::wire::{Submitted, WaitJob, request, wait_job};
 use tokio::runtime::Runtime;
 
-use super::caller::{client_with_session_tokens, config, fill_with, job, submit, submit_job};
+use super::caller::{client, config, fill_with, job, submit, submit_job};
 use super::failover::{leader, start, wait_whole};
 use super::latency::{Latencies, paced};
 use super::site::Site;
@@ -72,7 +72,7 @@ pub(crate) fn run(scale: &Scale) -> Result<()> {
     println!("disk: {:.0} fsyncs/s", super::disk::fsyncs(&site)?);
     let config = config(&site)?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let client = runtime.block_on(async { client_with_session_tokens(&site, &config) })?;
+    let client = runtime.block_on(async { client(&site, &config) })?;
     for command in accounts::commands().into_iter().filter(|_| scale.owners == Owners::Accounts) {
         runtime.block_on(client.call(request::Body::ChangeAccounting(command)))?;
     }

@@ -37,7 +37,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "channel/src",
-        "tasks ← connections, descriptors, early_signals, files, groups, names, outside, session_tokens, symlinks, time_zone, x11 \
+        "tasks ← connections, descriptors, early_signals, files, groups, names, outside, symlinks, time_zone, x11 \
          ← credentials, log, peers ← home, network ← last_start, platform, server, slurm_key ← client, tls ← joining",
     ),
     (
