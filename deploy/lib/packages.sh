@@ -1,8 +1,11 @@
-# The packages of Debian 12 that Muster needs. Sourced by deploy/demo and deploy/test.
+# The packages that Muster needs, by their names in Debian. Sourced by deploy/demo and deploy/test.
 # shellcheck shell=bash
+# shellcheck source-path=SCRIPTDIR
+. "$(dirname "${BASH_SOURCE[0]}")/without-dpkg.sh"
 
 # For the build: a linker, and RocksDB with the requirements of its bindings. At run time: munge and hwloc.
-PACKAGES_BUILD=(gcc libc6-dev librocksdb-dev libclang1-14 libclang-common-14-dev)
+# `libclang` stands for the version that the system offers.
+PACKAGES_BUILD=(gcc libc6-dev librocksdb-dev libclang)
 PACKAGES_RUN=(munge libmunge2 libhwloc15)
 # deploy/web.
 PACKAGES_WEB=(nodejs npm)
@@ -39,11 +42,41 @@ PACKAGES_MORE+=(mpich libmpich-dev openmpi-bin libopenmpi-dev libpmix2 libpmi2-0
 # A debugger of srun.
 PACKAGES_MORE+=(gdb)
 
+has_dpkg() { command -v dpkg-query >/dev/null && command -v apt-get >/dev/null; }
+is_installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+
+# Prints the packages of the system's default libclang and its headers, unless some version is installed.
+libclang_packages() {
+  local version
+  for version in $(dpkg-query -W -f '${Package}\n' 'libclang1-*' 2>/dev/null | sed 's/^libclang1-//'); do
+    if is_installed "libclang1-$version" && is_installed "libclang-common-$version-dev"; then return; fi
+  done
+  version=$(default_clang_version)
+  if [ -z "$version" ] && [ "$(id -u)" -eq 0 ]; then
+    apt-get update -q >/dev/null
+    version=$(default_clang_version)
+  fi
+  # The larger package has both, and the same name everywhere.
+  if [ -z "$version" ]; then echo libclang-dev; else echo "libclang1-$version libclang-common-$version-dev"; fi
+}
+
+default_clang_version() { apt-cache depends libclang1 2>/dev/null | sed -n 's/.*Depends: libclang1-\([0-9]*\).*/\1/p' | head -n 1; }
+
 # need_packages NAME...: installs missing packages. Exits if that fails. Without root, prints the command and exits.
+# On a system without dpkg it installs nothing, and exits if it does not find their files.
 need_packages() {
   local missing=() name
+  if ! has_dpkg; then
+    need_files_of "$@"
+    return
+  fi
   for name in "$@"; do
-    [ "$(dpkg-query -W -f '${db:Status-Status}' "$name" 2>/dev/null)" = installed ] || missing+=("$name")
+    if [ "$name" = libclang ]; then
+      # shellcheck disable=SC2207 # names of packages have no blanks
+      missing+=($(libclang_packages))
+    elif ! is_installed "$name"; then
+      missing+=("$name")
+    fi
   done
   [ ${#missing[@]} -eq 0 ] && return 0
   if [ "$(id -u)" -ne 0 ]; then
@@ -68,7 +101,7 @@ want_all_packages() { want_packages "${PACKAGES_SAMPLE[@]}" "${PACKAGES_MORE[@]}
 # Debian 12 has promtool only in the package prometheus, which would start a server. So only that file is unpacked.
 # Without it, one scenario is not tried.
 need_promtool() {
-  if command -v promtool >/dev/null || [ "$(id -u)" -ne 0 ]; then return 0; fi
+  if command -v promtool >/dev/null || [ "$(id -u)" -ne 0 ] || ! has_dpkg; then return 0; fi
   local folder
   folder=$(mktemp -d)
   (cd "$folder" && apt-get download -q prometheus >/dev/null 2>&1 && dpkg-deb -x prometheus_*.deb . &&
