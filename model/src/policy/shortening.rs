@@ -39,7 +39,7 @@ impl<'a> FullRun<'a> {
 
     /// The time limits that end when a reservation begins, the shortest first.
     pub(crate) fn shorter_limits_s(&self, least_s: u32) -> BTreeSet<u32> {
-        let limits = self.coming().map(|it| minutes_until_s(it.row.start_ms, self.stay.now_ms));
+        let limits = self.met().map(|it| minutes_until_s(it.row.start_ms, self.stay.now_ms));
         limits.filter(|limit_s| *limit_s >= least_s).collect()
     }
 
@@ -55,13 +55,15 @@ impl<'a> FullRun<'a> {
     /// The starts of the reservations that need these nodes, or the job's licenses, before the job would end.
     pub(crate) fn starts_in_the_way_ms(&self, nodes: &[u32]) -> impl Iterator<Item = u64> {
         let needs_nodes = move |it: &Reservation| nodes.iter().any(|node| self.stay.loses_node_to(it, *node));
-        let needs_licenses = move |it: &Reservation| self.licenses.keys().any(|name| it.licenses.contains_key(name));
-        self.coming().filter(move |it| needs_nodes(it) || needs_licenses(it)).map(|it| it.row.start_ms)
+        let is_own = move |it: &Reservation| self.stay.reservation.is_some_and(|own| own.row.id == it.row.id);
+        let needs_licenses =
+            move |it: &Reservation| !is_own(it) && self.licenses.keys().any(|name| it.licenses.contains_key(name));
+        self.met().filter(move |it| needs_nodes(it) || needs_licenses(it)).map(|it| it.row.start_ms)
     }
 
-    /// The reservations that begin before the job would end.
-    fn coming(&self) -> impl Iterator<Item = &Reservation> {
-        self.all.iter().map(|it| &**it).filter(|it| is_coming(it, self.stay.now_ms) && self.stay.meets(it))
+    /// The reservations that hold before the job would end, without those that float.
+    fn met(&self) -> impl Iterator<Item = &Reservation> {
+        self.all.iter().map(|it| &**it).filter(|it| !it.has(ReservationFlag::TimeFloat) && self.stay.meets(it))
     }
 }
 

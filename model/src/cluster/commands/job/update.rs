@@ -335,7 +335,10 @@ fn forget_defaults(defaults: &mut Defaults, changes: &Changes<'_>) {
 fn forget_asked(row: &mut JobRow, changes: &Changes<'_>, old: &JobSpec, new: &JobSpec) {
     let Some(attempt) = row.attempts.last_mut() else { return };
     attempt.begin_is_updated |= row.requeue_pending && changes.has(JobField::Begin);
-    if old.timing.time_limit_s != new.timing.time_limit_s {
+    // `TimeLimit=+5` moves the end of a shortened run, and does not say how long the job needs.
+    let moves_shortened_end =
+        attempt.shortened_until_ms != 0 && attempt.end_ms == 0 && !changes.has(JobField::TimeLimit);
+    if old.timing.time_limit_s != new.timing.time_limit_s && !moves_shortened_end {
         attempt.asked_limit_s = 0;
         attempt.shortened_until_ms = 0;
     }

@@ -27,6 +27,7 @@ impl Cluster {
             return Err(errno::ESLURM_RESERVATION_BUSY.into());
         }
         self.close_reservation(row, &mut Budget::default());
+        self.lengthen_shortened_runs();
         Ok(done())
     }
 

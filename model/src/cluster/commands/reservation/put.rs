@@ -62,6 +62,7 @@ impl Cluster {
         self.meta.next_reservation = self.meta.next_reservation.max(row.id + 1);
         let name = row.name.clone();
         self.reservations.put(row, &mut self.changed);
+        self.lengthen_shortened_runs();
         self.events.push(Event::ScheduleAgain);
         Ok(Answer { message: name, ..done() })
     }

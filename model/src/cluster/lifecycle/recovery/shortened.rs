@@ -3,11 +3,12 @@
 use muster_dialect::step::StepId;
 use muster_proto::durable::{EarlyEnd, EndCause, early_end::Cause};
 
+use crate::cluster::budget::Budget;
 use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::Job;
-use crate::policy::shortening::{least_limit_s, minutes_until_s};
+use crate::cluster::tables::job::{Job, is_ending};
+use crate::policy::shortening::{FullRun, least_limit_s, minutes_until_s};
 
 /// A node sends `--signal` by its own count of the time limit, which can be so far ahead.
 const SIGNAL_LEAD_MS: u64 = 2_000;
@@ -20,12 +21,13 @@ impl Job {
 }
 
 impl Cluster {
-    /// The shortest time limit that a reservation may leave the job's next run. `None`: that run follows no fault.
+    /// The shortest time limit that a reservation may leave the job's next run. `None`: that run follows neither a fault nor a shortened run.
+    ///
     /// `--time-min` has its own rule, and the components of a heterogeneous job start only together.
     pub(crate) fn least_shortened_s(&self, job: &Job) -> Option<u32> {
         let may_shorten = self.has(Feature::ShortenedRestarts)
             && job.recovers()
-            && job.newest_attempt().is_some_and(|attempt| attempt.interruption.is_some())
+            && job.newest_attempt().is_some_and(|it| it.interruption.is_some() || it.shortened_until_ms != 0)
             && job.spec().timing.time_min_s == 0
             && !job.is_het();
         if may_shorten { Some(least_limit_s(&job.spec().timing)) } else { None }
@@ -38,6 +40,48 @@ impl Cluster {
         let left_s = minutes_until_s(until_ms, self.now_ms()).max(60);
         if job.time_limit_s().is_some_and(|limit_s| left_s < limit_s) {
             self.edit_job_and_spec(sluid, |_, spec| spec.timing.time_limit_s = Some(left_s));
+        }
+    }
+
+    /// A reservation was changed or deleted. Shortened runs get the time that it no longer takes.
+    pub(crate) fn lengthen_shortened_runs(&mut self) {
+        let mut budget = Budget::default();
+        let shortened = self.jobs.active().filter(|job| job.shortened_until_ms().is_some());
+        let shortened: Vec<_> = shortened.take_while(|job| budget.take(job)).cloned().collect();
+        for job in shortened {
+            let Some((limit_s, until_ms)) = self.longer_limit(&job) else { continue };
+            self.edit_job_and_spec(job.sluid(), |row, spec| {
+                let Some(attempt) = row.attempts.last_mut() else { return };
+                attempt.shortened_until_ms = until_ms;
+                if until_ms == 0 {
+                    attempt.asked_limit_s = 0;
+                }
+                spec.timing.time_limit_s = Some(limit_s);
+            });
+        }
+    }
+
+    /// The run's new limit, and the start of the reservation that still shortens it; 0: none does.
+    fn longer_limit(&self, job: &Job) -> Option<(u32, u64)> {
+        let attempt = job.live_attempt().filter(|attempt| !is_ending(attempt))?;
+        let allocation = attempt.allocation.as_ref()?;
+        let now_ms = self.now_ms();
+        let began_ms = if attempt.start_ms == 0 { now_ms } else { attempt.start_ms + attempt.suspended_until(now_ms) };
+        let ran_s = u32::try_from(now_ms.saturating_sub(began_ms) / 1_000).ok()?;
+        let all = self.reservations.in_force();
+        let own = all.get(&allocation.reservation).map(|it| &**it);
+        let licenses = self.borrow_inventory().needed_licenses(&job.request().licenses)?;
+        let rest = FullRun::new(all, own, &licenses, now_ms, attempt.asked_limit_s.saturating_sub(ran_s));
+        let nodes: Vec<u32> = allocation.nodes.iter().map(|part| part.node).collect();
+        let (limit_s, until_ms) = match rest.starts_in_the_way_ms(&nodes).min() {
+            Some(start_ms) => (minutes_until_s(start_ms, began_ms), start_ms),
+            None => (attempt.asked_limit_s, 0),
+        };
+        let is_later = until_ms == 0 || until_ms > attempt.shortened_until_ms;
+        if is_later && job.time_limit_s().is_some_and(|present_s| limit_s >= present_s) {
+            Some((limit_s, until_ms))
+        } else {
+            None
         }
     }
 

@@ -1,7 +1,9 @@
 //! A job that recovers runs until a coming reservation begins. The jobs here have a time limit of a day.
 
 use muster_dialect::state::Reason;
-use muster_proto::durable::{EndCause, ExpireJobs, JobField, JobTarget, UpdateJob, WarnSignal};
+use muster_proto::durable::{
+    DeleteReservation, EndCause, ExpireJobs, JobField, JobTarget, RequeueJob, UpdateJob, WarnSignal,
+};
 
 use super::*;
 
@@ -125,9 +127,9 @@ fn a_shortened_run_recovers_again() {
 
 #[test]
 fn a_script_that_exits_is_requeued_only_after_its_signal() {
-    let warn = |batch_only| Some(WarnSignal { signal: 10, seconds_before: 120, batch_only, ..WarnSignal::default() });
+    let warn = |batch_only| Some(WarnSignal { signal: 10, seconds_before: 120, batch_only });
     let cases = [
-        (warn(true), 59, "EXPEDITING"),
+        (warn(true), 59, "PENDING"),
         (warn(true), 57, "COMPLETED"),
         (warn(false), 59, "COMPLETED"),
         (None, 59, "COMPLETED"),
@@ -141,18 +143,48 @@ fn a_script_that_exits_is_requeued_only_after_its_signal() {
 }
 
 #[test]
-fn a_limit_that_its_owner_sets_ends_the_job() {
+fn only_a_limit_that_is_set_as_a_whole_ends_the_job() {
+    for (field, state) in [(JobField::TimeLimit, "TIMEOUT"), (JobField::TimeLimitLess, "PENDING")] {
+        let (mut site, sluid) = struck("", resuming(2));
+        let update = UpdateJob {
+            target: Some(JobTarget { sluid, ..JobTarget::default() }),
+            fields: vec![field.into()],
+            spec: Some(changed(batch(), |spec| spec.timing.time_limit_s = Some(1_800))),
+            ..UpdateJob::default()
+        };
+        site.scene.client(ALICE, Body::UpdateJob(update));
+        // Without a further reservation, the requeued job would start again at once.
+        site.scene.later(25 * 60_000);
+        site.reserve("ALL", 5);
+        pass_minutes(&mut site, 5);
+        site.release(sluid, &[0, 2]);
+        assert_eq!(site.scene.long_state(sluid), state);
+    }
+}
+
+#[test]
+fn a_run_gets_the_time_that_its_reservation_no_longer_takes() {
     let (mut site, sluid) = struck("", resuming(2));
-    let update = UpdateJob {
-        target: Some(JobTarget { sluid, ..JobTarget::default() }),
-        fields: vec![JobField::TimeLimit.into()],
-        spec: Some(changed(batch(), |spec| spec.timing.time_limit_s = Some(1_800))),
-        ..UpdateJob::default()
-    };
-    site.scene.client(ALICE, Body::UpdateJob(update));
-    pass_minutes(&mut site, 30);
+    let began_ms = site.scene.now_ms;
+    pass_minutes(&mut site, 20);
+    for (minutes, limit) in [(120, 120), (90, 120), (10, 120)] {
+        let start_ms = Some(began_ms + minutes * 60_000 + 30_000);
+        let put = PutReservation { name: "in60".to_owned(), start_ms, duration_s: Some(3_600), ..Default::default() };
+        assert!(matches!(site.scene.client(0, Body::PutReservation(put)), Outcome::Done(_)));
+        assert_eq!(site.runs_for(sluid), Some(limit), "moved to minute {minutes}");
+    }
+    site.scene.client(0, Body::DeleteReservation(DeleteReservation { name: "in60".to_owned(), groups: Vec::new() }));
+    assert_eq!((site.runs_for(sluid), site.scene.job(sluid).shortened_until_ms()), (Some(DAY), None));
+}
+
+#[test]
+fn a_shortened_run_that_is_requeued_is_shortened_again() {
+    let (mut site, sluid) = struck("", resuming(2));
+    let target = Some(JobTarget { sluid, ..JobTarget::default() });
+    site.scene.client(0, Body::RequeueJob(RequeueJob { target, ..RequeueJob::default() }));
     site.release(sluid, &[0, 2]);
-    assert_eq!(site.scene.long_state(sluid), "TIMEOUT");
+    pass_minutes(&mut site, 5);
+    assert_eq!(site.runs_for(sluid), Some(55));
 }
 
 #[test]
@@ -184,7 +216,8 @@ fn nodes_that_become_free_one_after_the_other_are_kept_for_a_shortened_run() {
         let later = site.start(one(120));
         site.reserve("ALL", 600);
         site.set_state(0, "DOWN");
-        site.strike(sluid);
+        site.set_state(1, "DOWN");
+        site.release(sluid, &[0, 1]);
         pass_minutes(&mut site, waited_minutes);
         site.finish(first, 0);
         assert_eq!(site.runs_for(later), None);
