@@ -83,7 +83,7 @@ must scontrol delete ReservationName=service
 train
 must scontrol update NodeName='n[3-4]' State=DRAIN Reason=cables
 strike
-is_held_by 'It needs nodes that are out of service: n?2-4?'
+is_held_by 'It needs nodes that are out of service'
 must scontrol update NodeName='n[3-4]' State=RESUME
 computes_on 'n[1,3]' "after a drain"
 

@@ -8,7 +8,7 @@ use muster_dialect::{errno, hostlist};
 use muster_fields::own::Mentions;
 use muster_model::cluster::{Cluster, Job, is_ending};
 use muster_model::policy::topology;
-use muster_model::sched::{Cause, Limits, Why};
+use muster_model::sched::{Cause, Limits, NODES_DOWN, Why};
 use muster_proto::durable::{JobTarget, NodePhase, UpdateJob};
 use muster_proto::wire::{JobChange, JobWhy};
 use tokio::task::JoinSet;
@@ -140,6 +140,9 @@ fn obstacle(job: &Job, mentions: &mut Mentions) -> Option<String> {
         (Reason::Licenses, _) => Some(format!("The licenses that it needs are in use: {}.", job.request().licenses)),
         (_, Some((_, nodes))) if !nodes.is_empty() => {
             Some(format!("It needs nodes that are out of service: {}. See \"sinfo -R\".", mentions.nodes(nodes)))
+        }
+        _ if job.row.reason_detail == NODES_DOWN => {
+            Some("It needs nodes that are out of service. See \"sinfo -R\".".to_owned())
         }
         _ => None,
     }

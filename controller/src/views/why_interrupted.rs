@@ -90,6 +90,10 @@ fn restart(cluster: &Cluster, job: &Job) -> Option<String> {
         RestartStage::Waiting if job.begin_ms() > cluster.now_ms() && job.reason() == Reason::BeginTime => Some(
             "It pauses after several short runs. To start it now, use scontrol update with StartTime=now.".to_owned(),
         ),
+        // It keeps no nodes while it waits for the end of a reservation.
+        RestartStage::Waiting if job.reason() == Reason::ReqNodeNotAvail => {
+            Some("It is the first in the queue.".to_owned())
+        }
         RestartStage::Ending | RestartStage::Waiting if cluster.now_ms() < keeps_nodes_until_ms(job) => {
             let nodes = attempt.allocation.iter().flat_map(|allocation| &allocation.nodes);
             let kept = nodes.filter_map(|part| cluster.nodes.get(part.node)).filter(|node| node.is_usable());

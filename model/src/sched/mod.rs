@@ -79,6 +79,7 @@ mod tests;
 pub use absent::withhold_starts;
 pub use follow::Update;
 pub use limits::Limits;
+pub use never::NODES_DOWN;
 pub use plan_shares::ShareLimits;
 pub use pool::Shortfall;
 pub use remedies::{ClassAfter, update_of};

@@ -15,7 +15,8 @@ use crate::sched::queue::{Scope, Turn};
 use crate::sched::shape::NodeTypeCounts;
 
 /// Slurm's text if the nodes would be suitable but are not up.
-const NODES_DOWN: &str = "Nodes required for job are DOWN, DRAINED or reserved for jobs in higher priority partitions";
+pub const NODES_DOWN: &str =
+    "Nodes required for job are DOWN, DRAINED or reserved for jobs in higher priority partitions";
 /// Classes that are remembered.
 const KNOWN_MAX: usize = 10_000;
 
@@ -64,7 +65,7 @@ impl Never {
     }
 }
 
-fn why_never(pool: &Pool, prepared: &Prepared, partition: &InventoryPartition) -> PendingReason {
+pub(super) fn why_never(pool: &Pool, prepared: &Prepared, partition: &InventoryPartition) -> PendingReason {
     let mut paused = pool.paused.positions(prepared.class.user, &pool.inventory);
     paused.retain(|position| partition.rules.nodes.contains(&pool.inventory.node(*position).index));
     if !paused.is_empty() {

@@ -14,19 +14,29 @@ use super::Cycle;
 use super::shortened::LATE_START_S;
 use crate::cluster::{MOVES_MAX, RestartStage};
 use crate::inventory::InventoryPartition;
+use crate::resources::BitSet;
 use crate::sched::availability::{Planned, Precedence};
 use crate::sched::class_plan::{ClassPlan, Opening};
 use crate::sched::contender::Contender;
 use crate::sched::demand::Demand;
+use crate::sched::never::why_never;
 use crate::sched::pending_reason::PendingReason;
-use crate::sched::pool::{Fate, Running, Trial};
+use crate::sched::pool::{Fate, Running, Trial, seconds};
 use crate::sched::preempt::Room;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{Queue, Turn};
 use crate::sched::reserved_reason::reserved_reason;
 use crate::sched::restart::Restart;
+use crate::sched::shape::Shape;
 use crate::sched::start_now::Found;
 use crate::sched::timeline::NEVER;
+
+/// Why a job that restarts has to wait.
+struct RestartReason {
+    shown: PendingReason,
+    /// Reservations leave it too few nodes.
+    is_reserved: bool,
+}
 
 impl<'s> Cycle<'s> {
     /// All nodes are kept first, so that no job takes those of another as its replacement.
@@ -256,7 +266,8 @@ impl<'s> Cycle<'s> {
         rest
     }
 
-    /// The missing nodes get a planned start, so other jobs may use them until then. The healthy ones stay idle.
+    /// The missing nodes get a planned start, so other jobs may use them until then. The healthy ones stay idle,
+    /// unless a reservation keeps the job out for longer than it would keep them.
     fn wait_for_replacement(
         &mut self,
         sluid: u64,
@@ -270,23 +281,39 @@ impl<'s> Cycle<'s> {
         let (shorter, opening) = self.earlier_opening(sluid, prepared, partition, with_full_limit, earliest).unzip();
         let shorter = shorter.flatten();
         let prepared = shorter.as_ref().unwrap_or(prepared);
-        self.keep_own_nodes(sluid, restart);
+        let mut reason = self.restart_reason(prepared, partition);
+        let is_kept_out = reason.is_reserved && opening.as_ref().is_some_and(|it| it.start > seconds(restart.until_ms));
+        let mut own = BitSet::default();
+        if restart.stage != RestartStage::Waiting || !is_kept_out {
+            self.keep_own_nodes(sluid, restart);
+            own = healthy.iter().copied().collect();
+        }
         if let Some(opening) = &opening {
             self.known.planned.insert(sluid);
-            let own: crate::resources::BitSet = healthy.iter().copied().collect();
             let nodes = opening.nodes.iter().copied().filter(|(position, _)| !own.contains(*position)).collect();
             self.keep_free(prepared, &Opening { start: opening.start, nodes });
         }
         if restart.stage == RestartStage::Waiting {
-            self.keep_limits(restart);
-            let mut reason = if self.pool.has_licenses(prepared) {
-                reserved_reason(self.pool, prepared, partition, self.now_ms)
-                    .unwrap_or(PendingReason::of(Reason::Resources))
-            } else {
-                PendingReason::of(Reason::Licenses)
-            };
-            self.estimate(&mut reason, opening);
-            self.reasons.note(sluid, reason);
+            if !is_kept_out {
+                self.keep_limits(restart);
+            }
+            self.estimate(&mut reason.shown, opening);
+            self.reasons.note(sluid, reason.shown);
+        }
+    }
+
+    fn restart_reason(&mut self, prepared: &Prepared, partition: &InventoryPartition) -> RestartReason {
+        let other = |shown| RestartReason { shown, is_reserved: false };
+        if !self.pool.has_licenses(prepared) {
+            return other(PendingReason::of(Reason::Licenses));
+        }
+        let usable = &self.known.nodes_of(self.pool, &prepared.scope, partition).usable;
+        if Shape::of(self.pool, prepared, &partition.positions, usable).is_none() {
+            return other(why_never(self.pool, prepared, partition));
+        }
+        match reserved_reason(self.pool, prepared, partition, self.now_ms) {
+            Some(shown) => RestartReason { shown, is_reserved: true },
+            None => other(PendingReason::of(Reason::Resources)),
         }
     }
 

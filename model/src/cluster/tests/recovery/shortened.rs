@@ -255,3 +255,13 @@ fn no_job_is_preempted_shortly_before_the_reservation() {
         assert_eq!(site.scene.long_state(victim), state);
     }
 }
+
+#[test]
+fn a_job_that_waits_for_the_end_of_a_reservation_keeps_no_nodes() {
+    let mut site = Site::new("");
+    let sluid = site.start(resuming(6));
+    site.reserve("ALL", 9);
+    site.finish(sluid, FAILED);
+    let short = site.start(small());
+    assert_eq!([sluid, short].map(|sluid| site.runs_for(sluid)), [None, Some(3)]);
+}
