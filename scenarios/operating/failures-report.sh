@@ -3,7 +3,7 @@
 # docs/operating/gpus.md: What failures cost
 . "$(dirname "$0")/../lib/scenario.sh"
 need jq curl
-start_site qos SlurmctldParameters=enable_expedited_requeue SchedulerParameters=requeue_delay=0
+start_site qos ReturnToService=1 SlurmctldParameters=enable_expedited_requeue SchedulerParameters=requeue_delay=0
 add_account lab
 add_user alice,bob lab
 

@@ -3,7 +3,7 @@
 # docs/using/training.md
 # It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
-start_site qos SlurmctldParameters=enable_expedited_requeue RebootProgram=/run/scenario/etc/programs/reboot ResumeTimeout=600
+start_site qos ReturnToService=1 SlurmctldParameters=enable_expedited_requeue RebootProgram=/run/scenario/etc/programs/reboot ResumeTimeout=600
 manage add qos high preempt=normal
 add_account lab qos=normal,high
 add_account other

@@ -2,7 +2,7 @@
 # A new maintenance names the jobs that reach into it. A job that recovers runs until it begins, and its output says so.
 # docs/using/training.md, docs/operating/reservations.md
 . "$(dirname "$0")/../lib/scenario.sh"
-start_site plain SlurmctldParameters=enable_expedited_requeue
+start_site plain ReturnToService=1 SlurmctldParameters=enable_expedited_requeue
 
 submit bob -w n4 -t 5
 submit alice -N2 -x n4 --exclusive -t 2-0 --auto-resume -o "$WORK/train.out" --wrap 'echo run; sleep 3000'
