@@ -9,6 +9,8 @@
 SLURMD_TIMEOUT=300
 MACHINES_CONF=SlurmctldParameters=enable_expedited_requeue
 start_machines 6 "$RETRY" "NodeName=n[1-6] $IPMI Timeout=15" || exit 1
+# A node registers again when its witnesses change, and gets no job in that moment.
+await_witnesses
 cp "$SCENARIOS/../deploy/lib/trainer" .
 : >attempts
 must sbatch --parsable -N2 --auto-resume -o train.out --wrap 'srun ./trainer'
