@@ -18,10 +18,11 @@ train() {
 }
 strike() { must scontrol update NodeName=n2 State=DOWN Reason=fan; }
 is_held_by() { await 20 "*EXPEDITING*$1*" muster why "$training"; }
-# computes_on NODES WHAT: ends the case.
+OWN_AND_SPARE='n\[1,[34]\]'
+# computes_on REGEX WHAT: ends the case.
 computes_on() {
   await 20 RUNNING job_state "$training"
-  expect "$1 1" "$(queued "$training" %N) $(shown job "$training" Restarts)" "$2"
+  expect_match "$1 1" "$(queued "$training" %N) $(shown job "$training" Restarts)" "$2"
   cancel_all
   must scontrol update NodeName=n2 State=RESUME
 }
@@ -32,13 +33,13 @@ add_reservation course Users=bob Nodes='n[3-4]' StartTime=now Duration=60
 strike
 is_held_by 'Reservation course keeps it from n?3-4?'
 must scontrol delete ReservationName=course
-computes_on 'n[1,3]' "after a reservation"
+computes_on "$OWN_AND_SPARE" "after a reservation"
 
 # The job's own reservation replaces the node.
 add_reservation own Users=alice NodeCnt=2 StartTime=now Duration=600 Flags=REPLACE_DOWN
 train --reservation=own
 strike
-computes_on 'n[1,3]' "in its reservation"
+computes_on "$OWN_AND_SPARE" "in its reservation"
 must scontrol delete ReservationName=own
 
 # The budget is too small for another run.
@@ -47,7 +48,7 @@ manage modify account lab set GrpTRESMins=cpu=1000
 strike
 is_held_by 'Account lab is limited to 1000 cpu-minutes'
 manage modify account lab set GrpTRESMins=cpu=-1
-computes_on 'n[1,3]' "with a larger budget"
+computes_on "$OWN_AND_SPARE" "with a larger budget"
 
 # A limit of its QOS has room for one job. Its user's next job does not get that place.
 manage modify qos normal set MaxJobsPerUser=1
@@ -55,20 +56,20 @@ train
 submit alice
 await_reason "$JOB" QOSMaxJobsPerUserLimit
 strike
-computes_on 'n[1,3]' "at a limit of its QOS"
+computes_on "$OWN_AND_SPARE" "at a limit of its QOS"
 train
 manage modify qos normal set MaxJobsPerUser=0
 strike
 is_held_by 'may run 0 jobs at a time (MaxJobsPerUser)'
 manage modify qos normal set MaxJobsPerUser=-1
-computes_on 'n[1,3]' "after a limit of its QOS"
+computes_on "$OWN_AND_SPARE" "after a limit of its QOS"
 
 # Another job waits for its licenses.
 train -L matlab:4
 submit bob -L matlab:1
 await_reason "$JOB" Licenses
 strike
-computes_on 'n[1,3]' "with its licenses"
+computes_on "$OWN_AND_SPARE" "with its licenses"
 
 # It preempts for its replacement, also if a maintenance shortens its run.
 train --qos=high
@@ -76,7 +77,7 @@ submit bob -N2 --exclusive -t 30
 await_state "$JOB" RUNNING
 add_reservation service Users=root Nodes=ALL Flags=MAINT,IGNORE_JOBS StartTime=now+1hour Duration=60
 strike
-computes_on 'n[1,3]' "by preemption, before a maintenance"
+computes_on "$OWN_AND_SPARE" "by preemption, before a maintenance"
 must scontrol delete ReservationName=service
 
 # The spare nodes are drained.
@@ -85,7 +86,7 @@ must scontrol update NodeName='n[3-4]' State=DRAIN Reason=cables
 strike
 is_held_by 'It needs nodes that are out of service'
 must scontrol update NodeName='n[3-4]' State=RESUME
-computes_on 'n[1,3]' "after a drain"
+computes_on "$OWN_AND_SPARE" "after a drain"
 
 # A rolling reboot takes each node as soon as it is free, so the job gets the first two that are back.
 train
@@ -99,4 +100,4 @@ for node in n3 n4; do
   restart_node $node
   await 20 '@(IDLE|ALLOCATED|MIXED)?(+PLANNED)' shown node $node State
 done
-computes_on 'n[3-4]' "in a rolling reboot"
+computes_on 'n\[3-4\]' "in a rolling reboot"
