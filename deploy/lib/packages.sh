@@ -41,6 +41,8 @@ PACKAGES_MORE+=(chromium)
 PACKAGES_MORE+=(mpich libmpich-dev openmpi-bin libopenmpi-dev libpmix2 libpmi2-0-dev)
 # A debugger of srun.
 PACKAGES_MORE+=(gdb)
+# The part `clients` installs its tools with pip, and looks at one of them in a terminal.
+PACKAGES_CLIENTS=(python3-pip tmux)
 
 has_dpkg() { command -v dpkg-query >/dev/null && command -v apt-get >/dev/null; }
 is_installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }

@@ -104,6 +104,12 @@ part_hosts() { scenarios/site/run; }
 # bridge: the tests and the linter of the bridge
 part_bridge() { deploy/check-bridge lint; }
 
+# clients: other projects' tools, installed from PyPI. It runs only if it is named
+part_clients() {
+  want_packages "${PACKAGES_CLIENTS[@]}"
+  scenarios/clients/install && scenarios/run --jobs "$(nproc)" scenarios/clients
+}
+
 # endurance: two storms of ten minutes with new seeds. It runs only if it is named
 part_endurance() {
   local first=${MUSTER_FIRST_SEED:-$SRANDOM} seed failed=0
