@@ -9,7 +9,8 @@ add_user alice,bob lab
 
 report() { as "${2:-root}" muster waste --failures --json | jq -r "$1" | one_line; }
 now() { echo "${EPOCHREALTIME/./}"; }
-await_run() { await 40 "RUNNING $1" eval 'echo "$(job_state "$training") $(shown job "$training" Restarts)"'; }
+state_and_restarts() { echo "$(job_state "$training") $(shown job "$training" Restarts)"; }
+await_run() { await 40 "RUNNING $1" state_and_restarts; }
 # expect_between LEAST MOST HOURS WHAT: the bounds are microseconds, and the clocks may differ by a tenth of a second.
 expect_between() {
   local us
