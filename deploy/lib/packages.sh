@@ -3,9 +3,9 @@
 # shellcheck source-path=SCRIPTDIR
 . "$(dirname "${BASH_SOURCE[0]}")/without-dpkg.sh"
 
-# For the build: a linker, and RocksDB with the requirements of its bindings. At run time: munge and hwloc.
+# For the build: a linker, and RocksDB with its C++ library and what its bindings need. At run time: munge and hwloc.
 # `libclang` stands for the version that the system offers.
-PACKAGES_BUILD=(gcc libc6-dev librocksdb-dev libclang)
+PACKAGES_BUILD=(gcc g++ libc6-dev librocksdb-dev libclang)
 PACKAGES_RUN=(munge libmunge2 libhwloc15)
 # deploy/web.
 PACKAGES_WEB=(nodejs npm)

@@ -21,6 +21,7 @@ lack_of() {
     gcc) has_program cc || echo "a C compiler, cc" ;;
     libc6-dev) ! has_program cc || cc -x c -o /dev/null - <<<$'#include <stdio.h>\nint main(void) { return 0; }' 2>/dev/null ||
       echo "the headers of the C library" ;;
+    g++) ! has_program cc || [ -e "$(cc -print-file-name=libstdc++.so)" ] || echo "libstdc++.so, for the linker" ;;
     librocksdb-dev) [ -n "${ROCKSDB_COMPILE:-}" ] || [ -e "${ROCKSDB_LIB_DIR:-}/librocksdb.so" ] ||
       echo "librocksdb.so of RocksDB 7.8 or newer, in ${ROCKSDB_LIB_DIR:-the usual places or in ROCKSDB_LIB_DIR}" ;;
     libclang) has_libclang || echo "libclang.so, in the usual places or in LIBCLANG_PATH" ;;
