@@ -9,7 +9,7 @@ use std::time::Duration;
 use muster_model::cluster::Cluster;
 use tokio::time::Instant;
 
-use super::late_nodes::RecentlySilent;
+use super::late_nodes::{RecentlySilent, has_settled_session};
 use super::term::Term;
 
 /// With `SlurmdTimeout=0` a node may stay silent for ever. So only a new leader waits with time limits, and at most so long.
@@ -57,8 +57,7 @@ impl AwaitedNodes {
         is_silent
     }
 
-    /// Call this once in each round. Reports follow the opening of a session, so the wait is over one round after the
-    /// last node has come.
+    /// Call this once in each round. The wait is over one round after the last node has come, so that its jobs end first.
     pub(super) fn may_charge(&mut self, term: &Term) -> bool {
         let was_waiting = std::mem::take(&mut self.is_job_waiting) || !self.missing.is_empty();
         if !term.member.heartbeats.standstill().is_empty() {
@@ -82,5 +81,5 @@ fn nodes_with_jobs(cluster: &Cluster) -> BTreeSet<u32> {
 
 fn owes_reports(term: &Term, cluster: &Cluster, index: u32) -> bool {
     let Some(node) = cluster.nodes.get(index).filter(|node| cluster.has_unlost_work(node)) else { return false };
-    node.row.unreported || node.row.not_responding || term.member.sessions.link(index).is_none()
+    node.row.unreported || node.row.not_responding || !has_settled_session(term, index)
 }

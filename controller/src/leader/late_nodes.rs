@@ -22,11 +22,17 @@ pub(super) struct RecentlySilent(BTreeMap<u32, Instant>);
 impl RecentlySilent {
     pub(super) fn includes(&mut self, term: &Term, node: u32) -> bool {
         let is_late = term.member.heartbeats.silence(node).is_none_or(|(_, silence)| silence >= RECENT_SILENCE);
-        if is_late || term.member.sessions.link(node).is_none() {
+        if is_late {
             self.0.insert(node, Instant::now());
         }
-        self.0.get(&node).is_some_and(|at| at.elapsed() < RECENT_SILENCE)
+        self.0.get(&node).is_some_and(|at| at.elapsed() < RECENT_SILENCE) || !has_settled_session(term, node)
     }
+}
+
+/// Whether the node has had the time to repeat its reports in its present session. They wait for its spool, so its
+/// heartbeats may come first.
+pub(super) fn has_settled_session(term: &Term, node: u32) -> bool {
+    term.member.sessions.link(node).is_some_and(|link| link.opened_at.elapsed() >= RECENT_SILENCE)
 }
 
 /// The nodes that were lost in the last moments, with the time when each was last seen so.

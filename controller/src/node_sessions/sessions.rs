@@ -9,6 +9,7 @@ use muster_proto::wire::knocked::Answer;
 use muster_proto::wire::{AskHostConfig, HostConfig, Knock, Knocked, NewConfig, Order, to_node};
 use prost::Message;
 use tokio::sync::{Notify, oneshot, watch};
+use tokio::time::Instant;
 
 use super::outbound::{Outbound, message};
 
@@ -24,6 +25,7 @@ type Knocks = Arc<Mutex<BTreeMap<(u32, u32), oneshot::Sender<Answer>>>>;
 pub(crate) struct NodeLink {
     /// A later session has a higher number.
     pub(crate) number: u64,
+    pub(crate) opened_at: Instant,
     pub(crate) epoch: u64,
     /// The newest that the node's program supports; 0: older than level 9.
     pub(crate) feature_level: u32,
@@ -141,6 +143,7 @@ impl NodeSessions {
         let (config_version, host_config) = (Arc::new(Mutex::new(config_version)), Arc::default());
         let link = NodeLink {
             number,
+            opened_at: Instant::now(),
             epoch,
             feature_level,
             heartbeat_ms,
