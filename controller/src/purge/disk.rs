@@ -48,6 +48,16 @@ impl Disk<'_> {
         self.0.local.replica.rows_with_keys(table, keys).map_err(failed)
     }
 
+    /// See [`muster_raft_store::Replica::groups`].
+    pub(crate) fn groups(
+        self,
+        table: Table,
+        prefixes: &[&[u8]],
+        limit: usize,
+    ) -> Result<Vec<Vec<KeyAndValue>>, Refusal> {
+        self.0.local.replica.groups(table, prefixes, limit).map_err(failed)
+    }
+
     /// At most `limit` rows with keys `from..to`.
     pub(crate) fn rows(self, table: Table, from: &[u8], to: &[u8], limit: usize) -> Result<Vec<KeyAndValue>, Refusal> {
         self.0.local.replica.rows(table, from, Some(to), limit).map_err(failed)

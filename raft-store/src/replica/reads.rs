@@ -86,6 +86,12 @@ impl Replica {
         self.read_rows(|rows| rows.get_many(table, keys))
     }
 
+    /// All rows of each prefix, for as many of the first prefixes as is cheap, and at most `limit` rows in all. The prefixes
+    /// must have the same length, and be in ascending order.
+    pub fn groups(&self, table: Table, prefixes: &[&[u8]], limit: usize) -> Result<Vec<Vec<KeyAndValue>>, ReadError> {
+        self.read_rows(|rows| rows.groups(table, prefixes, limit.min(READ_ROWS_MAX)))
+    }
+
     /// One row.
     pub fn row(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, ReadError> {
         self.read_rows(|rows| rows.get(table, key))

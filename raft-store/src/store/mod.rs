@@ -107,6 +107,18 @@ pub(crate) trait RowFiles: Send + Sync {
     fn get_many(&self, table: Table, keys: &[&[u8]]) -> io::Result<Vec<Option<Vec<u8>>>> {
         keys.iter().map(|key| self.get(table, key)).collect()
     }
+    /// Reads all rows of each prefix, for as many of the first prefixes as is cheap, and at most `limit` rows in all.
+    /// The prefixes have the same length, and are in ascending order.
+    fn groups(&self, table: Table, prefixes: &[&[u8]], mut limit: usize) -> io::Result<Vec<Vec<KeyAndValue>>> {
+        let mut groups = Vec::new();
+        for prefix in prefixes {
+            let group = self.range(table, prefix, Some(&end_of_prefix(prefix)), limit + 1)?;
+            let Some(left) = limit.checked_sub(group.len()) else { break };
+            limit = left;
+            groups.push(group);
+        }
+        Ok(groups)
+    }
     /// Reads rows `from..to` in the order of their keys, at most `limit`.
     fn range(&self, table: Table, from: &[u8], to: Option<&[u8]>, limit: usize) -> io::Result<Vec<KeyAndValue>>;
     /// Shows `visit` the rows `from..to` in the order of their keys, until it breaks. No row is copied.
@@ -121,6 +133,11 @@ pub(crate) trait RowFiles: Send + Sync {
     fn background_errors(&self) -> io::Result<u64>;
     /// The number of these rows in the store. Each snapshot that is received gets a new one.
     fn place(&self) -> u64;
+}
+
+/// A key above all keys with this prefix.
+fn end_of_prefix(prefix: &[u8]) -> Vec<u8> {
+    [prefix, &[u8::MAX; 32]].concat()
 }
 
 /// Key and value of a row.

@@ -13,12 +13,14 @@ use std::sync::{Arc, Mutex, PoisonError, RwLock};
 use muster_model::cluster::{Row, Table};
 use prost::Message;
 use rocksdb::checkpoint::Checkpoint;
-use rocksdb::{DBRawIteratorWithThreadMode, Options, ReadOptions, SnapshotWithThreadMode, WriteBatch, WriteOptions};
+use rocksdb::{
+    DBRawIteratorWithThreadMode, ErrorKind, Options, ReadOptions, SnapshotWithThreadMode, WriteBatch, WriteOptions,
+};
 
 use super::families::{self, CREATED_AT_START_LEVEL, family, family_for_writing};
 use super::flush_gate::FlushGate;
 use super::rocks_log::{BYTES_A_SYNC, Database, MEMTABLES, background_errors, open_error};
-use super::{KeyAndValue, RowFiles, RowView, RowVisitor, RowsSize, closed, failure};
+use super::{KeyAndValue, RowFiles, RowView, RowVisitor, RowsSize, closed, end_of_prefix, failure};
 use crate::encoding::AppliedRecord;
 use crate::errors::OpenError;
 
@@ -26,6 +28,8 @@ const APPLIED: &[u8] = b"applied";
 const INFO_LOGS_KEPT: usize = 4;
 /// A seek costs about as much as so many steps to the next row.
 const STEPS_BEFORE_SEEK: usize = 12;
+/// A read of several groups ends where more deleted rows than these follow one of them.
+const DELETED_ROWS_MAX: u64 = 1_000;
 
 type Snapshot<'a> = SnapshotWithThreadMode<'a, Database>;
 type DBRawIterator<'a> = DBRawIteratorWithThreadMode<'a, Database>;
@@ -197,10 +201,10 @@ fn scan_options(to: &[u8]) -> ReadOptions {
     options
 }
 
-/// Moves forward to the row with this key, and returns its value.
-fn move_to(rows: &mut DBRawIterator<'_>, key: &[u8]) -> Option<Vec<u8>> {
+/// Moves forward to the first row from this key on.
+fn move_to(rows: &mut DBRawIterator<'_>, key: &[u8]) {
     let mut steps = 0;
-    while rows.key()? < key {
+    while rows.key().is_some_and(|found| found < key) {
         if steps == STEPS_BEFORE_SEEK {
             rows.seek(key);
         } else {
@@ -208,7 +212,30 @@ fn move_to(rows: &mut DBRawIterator<'_>, key: &[u8]) -> Option<Vec<u8>> {
         }
         steps += 1;
     }
+}
+
+/// Moves forward to the row with this key, and returns its value.
+fn next_value(rows: &mut DBRawIterator<'_>, key: &[u8]) -> Option<Vec<u8>> {
+    move_to(rows, key);
     rows.item().filter(|(found, _)| *found == key).map(|(_, value)| value.to_vec())
+}
+
+/// Moves forward to the rows with this prefix, and returns them. `None`: they are more than `limit`, or the iterator has given up.
+fn next_group(rows: &mut DBRawIterator<'_>, prefix: &[u8], limit: usize) -> io::Result<Option<Vec<KeyAndValue>>> {
+    move_to(rows, prefix);
+    let mut group = Vec::new();
+    while let Some((key, value)) = rows.item().filter(|(key, _)| key.starts_with(prefix)) {
+        if group.len() == limit {
+            return Ok(None);
+        }
+        group.push((key.to_vec(), value.to_vec()));
+        rows.next();
+    }
+    match rows.status() {
+        Ok(()) => Ok(Some(group)),
+        Err(error) if error.kind() == ErrorKind::Incomplete => Ok(None),
+        Err(error) => Err(failure(error)),
+    }
 }
 
 impl RowFiles for RocksRows {
@@ -239,9 +266,29 @@ impl RowFiles for RocksRows {
         };
         let mut rows = db.raw_iterator_cf_opt(&family, scan_options(&[last, &[0][..]].concat()));
         rows.seek(first);
-        let values = keys.iter().map(|key| move_to(&mut rows, key)).collect();
+        let values = keys.iter().map(|key| next_value(&mut rows, key)).collect();
         rows.status().map_err(failure)?;
         Ok(values)
+    }
+
+    /// A new iterator costs more than the few rows of a group.
+    fn groups(&self, table: Table, prefixes: &[&[u8]], mut limit: usize) -> io::Result<Vec<Vec<KeyAndValue>>> {
+        let db = self.db()?;
+        let (Some(family), Some((first, last))) = (family(&db, table), prefixes.first().zip(prefixes.last())) else {
+            return Ok(vec![Vec::new(); prefixes.len()]);
+        };
+        let mut options = ReadOptions::default();
+        options.set_iterate_upper_bound(end_of_prefix(last));
+        options.set_max_skippable_internal_keys(DELETED_ROWS_MAX);
+        let mut rows = db.raw_iterator_cf_opt(&family, options);
+        rows.seek(first);
+        let mut groups = Vec::new();
+        for prefix in prefixes {
+            let Some(group) = next_group(&mut rows, prefix, limit)? else { break };
+            limit -= group.len();
+            groups.push(group);
+        }
+        Ok(groups)
     }
 
     fn range(&self, table: Table, from: &[u8], to: Option<&[u8]>, limit: usize) -> io::Result<Vec<KeyAndValue>> {

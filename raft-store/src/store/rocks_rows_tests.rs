@@ -137,3 +137,26 @@ fn many_rows_are_read_as_each_would_be_alone() {
         assert_eq!(rows.get_many(Table::History, &keys).unwrap(), alone);
     }
 }
+
+#[test]
+fn groups_are_whole_and_end_at_the_limit_or_at_many_deleted_rows() {
+    let folder = tempfile::tempdir().unwrap();
+    let rows = RocksRows::open(folder.path(), 1).unwrap();
+    let row = |group: u8, number: u16| {
+        let key = [&[group][..], &number.to_be_bytes()].concat();
+        Row { table: Table::StepHistory, key, value: (group != 7).then(|| vec![group]) }
+    };
+    let sizes = [(1, 2), (2, 40), (4, 3), (6, 1), (7, 5_000), (8, 2)];
+    let all = sizes.into_iter().flat_map(|(group, size)| (0..size).map(move |number| row(group, number)));
+    rows.fill(&Vec::from_iter(all)).unwrap();
+    let sizes_of = |prefixes: &[u8], limit| {
+        let groups = rows.groups(Table::StepHistory, &Vec::from_iter(prefixes.chunks(1)), limit).unwrap();
+        assert!(groups.iter().zip(prefixes).all(|(group, prefix)| group.iter().all(|(_, value)| value == &[*prefix])));
+        Vec::from_iter(groups.iter().map(Vec::len))
+    };
+    assert_eq!(sizes_of(&[0, 1, 3, 4, 6], 99), [0, 2, 0, 3, 1]);
+    assert_eq!(sizes_of(&[8, 9], 99), [2, 0]);
+    assert_eq!(sizes_of(&[1, 2, 4], 42), [2, 40]);
+    assert_eq!(sizes_of(&[1, 2, 4], 41), [2]);
+    assert!(deleted_rows_passed(|| assert_eq!(sizes_of(&[4, 6, 8], 99), [3])) < 2_000);
+}

@@ -112,7 +112,7 @@ impl PageReader<'_> {
         let mut runs = PastRuns::from_key(self.visibility, self.request, &self.position.key);
         while runs.next_key().is_some() {
             let found = runs.read(&Disk(self.member), &preview)?;
-            let batch = rows.begin_batch(found.iter().map(|(_, job)| job))?;
+            let batch = rows.begin_past_batch(&found)?;
             for (key, job) in found {
                 rows.add_past(job, &batch)?;
                 if rows.is_full() {

@@ -110,6 +110,16 @@ impl<'a> PageRows<'a> {
         })
     }
 
+    /// The same for rows of the history.
+    pub(super) fn begin_past_batch(&self, found: &[(Vec<u8>, Job)]) -> Result<Batch<'a>, Refusal> {
+        let jobs = found.iter().map(|(_, job)| job);
+        let mut batch = self.begin_batch(jobs.clone())?;
+        if !self.request.without_steps {
+            batch.steps.read_ahead(jobs.filter(|job| self.is_wanted(job)))?;
+        }
+        Ok(batch)
+    }
+
     /// A record of the queue.
     pub(super) fn add_queued(&mut self, job: &Job, batch: &Batch<'_>) -> Result<(), Refusal> {
         if !self.is_wanted(job) {
