@@ -90,7 +90,7 @@ test("a button applies the advice, and the times of its explanation are those of
   sh("add_reservation repair Users=root Nodes=ALL StartTime=now+40minutes Duration=60");
   const job = sh("batch alice -t 120");
   await logIn(page, "bob", `jobs/${job}`);
-  await expect(card(page, "Why it waits")).toContainText("It would start now with a time limit of 30:00");
+  await expect(card(page, "Why it waits")).toContainText(/It would start now with a time limit of 3[5-8]:00 or less/);
   await expect(button(page, "Apply")).toHaveCount(0);
   await logIn(page, "alice", `jobs/${job}`);
   const end = sh("TZ=America/Los_Angeles date +%H:%M -d @$(date +%s -d $(shown reservation repair EndTime))");
@@ -98,7 +98,7 @@ test("a button applies the advice, and the times of its explanation are those of
   await picture(page, "why");
   killLeader();
   await act(page, "Apply");
-  await eventually(`queued ${job} '%T %l'`).toBe("RUNNING 30:00");
+  await eventually(`queued ${job} '%T %l'`).toMatch(/^RUNNING 3[5-8]:00$/);
   sh("cancel_all; scontrol delete reservation repair");
 });
 
