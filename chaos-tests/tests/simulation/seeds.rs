@@ -104,6 +104,8 @@ fn a_node_is_not_lost_early_at_the_end_of_a_shared_outage() {
 #[test]
 fn the_last_node_of_a_storm_is_not_fenced_as_it_returns() {
     once(1_771_203_402, &["--story", "a-network-fault"]);
+    // Here the leader changes before the third one is back.
+    once(770_003, &["--story", "a-network-fault"]);
 }
 
 #[test]

@@ -50,8 +50,16 @@ impl RecentlyLost {
         self.seen_at.retain(|_, at| at.elapsed() < RECENT_SILENCE);
         self.seen_at.extend(lost.iter().map(|index| (*index, Instant::now())));
         let max_fences = cluster.fence_conf().map_or(0, |conf| conf.max_fences as usize);
-        self.is_storm_ending = self.seen_at.len() > max_fences.max(lost.len());
+        // These have returned to an earlier leader.
+        let unseen = cluster.nodes.iter().filter(|node| !self.seen_at.contains_key(&node.index()));
+        let returned = unseen.filter(|node| has_just_returned(node, now_ms)).count();
+        self.is_storm_ending = self.seen_at.len() + returned > max_fences.max(lost.len());
     }
+}
+
+fn has_just_returned(node: &Node, now_ms: u64) -> bool {
+    let until_ms = node.row.silence.map_or(0, |silence| silence.until_ms);
+    until_ms != 0 && Duration::from_millis(now_ms.saturating_sub(until_ms)) < RECENT_SILENCE
 }
 
 /// The silence with which a node has missed a heartbeat. `None`: there is no configuration.
