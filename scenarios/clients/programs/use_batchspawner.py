@@ -37,8 +37,6 @@ spawner = Spawner(
     req_nprocs="2",
     req_gres="gpu:1",
 )
-# In Slurm 26.05, this option takes no value.
-spawner.batch_script = spawner.batch_script.replace("--get-user-env=L", "--get-user-env")
 assert asyncio.run(spawner.submit_batch_script()).isdigit()
 await_value(JobStatus.RUNNING, status)
 expect("n1", spawner.state_gethost())
