@@ -62,7 +62,7 @@ libclang_packages() {
   if [ -z "$version" ]; then echo libclang-dev; else echo "libclang1-$version libclang-common-$version-dev"; fi
 }
 
-default_clang_version() { apt-cache depends libclang1 2>/dev/null | sed -n 's/.*Depends: libclang1-\([0-9]*\).*/\1/p' | head -n 1; }
+default_clang_version() { LC_ALL=C apt-cache depends libclang1 2>/dev/null | sed -n 's/.*Depends: libclang1-\([0-9]*\).*/\1/p' | head -n 1; }
 
 # need_packages NAME...: installs missing packages. Exits if that fails. Without root, prints the command and exits.
 # On a system without dpkg it installs nothing, and exits if it does not find their files.
