@@ -319,7 +319,7 @@ tests:
           - exp_labels: {cluster: main, severity: warning, controller: c1, peer: c2}
             exp_annotations:
               summary: >-
-                Controller c1 does not reach c2 at muster_replica_port. Running jobs are not affected. To do: check the
+                Controller c1 does not reach c2 at muster_replica_port. This alone stops no running job. To do: check the
                 routes and firewalls between these hosts. "muster status" says whether another leader would help.
   - interval: 1m
     input_series:
@@ -332,7 +332,7 @@ tests:
           - exp_labels: {cluster: main, severity: warning, instance: c1, relay: c2}
             exp_annotations:
               summary: >-
-                A host does not reach c1, and sends its commands through c2. Running jobs are not affected. To do: check
+                A host does not reach c1, and sends its commands through c2. This alone stops no running job. To do: check
                 the routes and firewalls between these hosts. "muster status" on a login host says whether it is that one.
   - interval: 1m
     input_series:
@@ -399,7 +399,7 @@ tests:
           - exp_labels: {cluster: main, severity: warning, controller: c1}
             exp_annotations:
               summary: >-
-                The leading controller c1 cannot call SlurmdPort of 6 of the nodes. Running jobs are not affected. To do:
+                The leading controller c1 cannot call SlurmdPort of 6 of the nodes. This alone stops no running job. To do:
                 check the routes and firewalls between these hosts.
   - interval: 1m
     input_series:

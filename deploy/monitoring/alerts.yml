@@ -178,8 +178,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            Controller {{ $labels.controller }} does not reach {{ $labels.peer }} at muster_replica_port. Running jobs are
-            not affected. To do: check the routes and firewalls between these hosts. "muster status" says whether another
+            Controller {{ $labels.controller }} does not reach {{ $labels.peer }} at muster_replica_port. This alone stops
+            no running job. To do: check the routes and firewalls between these hosts. "muster status" says whether another
             leader would help.
       # A busy leader gets a few relayed requests too, so this waits for longer than its range.
       - alert: MusterCommandsAreRelayed
@@ -188,8 +188,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            A host does not reach {{ $labels.instance }}, and sends its commands through {{ $labels.relay }}. Running jobs
-            are not affected. To do: check the routes and firewalls between these hosts. "muster status" on a login host
+            A host does not reach {{ $labels.instance }}, and sends its commands through {{ $labels.relay }}. This alone
+            stops no running job. To do: check the routes and firewalls between these hosts. "muster status" on a login host
             says whether it is that one.
       - alert: MusterNodesAreRelayed
         expr: max by (cluster, controller, peer) (muster_node_findings{kind="relayed"})
@@ -232,8 +232,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            The leading controller {{ $labels.controller }} cannot call SlurmdPort of {{ $value }} of the nodes. Running jobs
-            are not affected. To do: check the routes and firewalls between these hosts.
+            The leading controller {{ $labels.controller }} cannot call SlurmdPort of {{ $value }} of the nodes. This alone
+            stops no running job. To do: check the routes and firewalls between these hosts.
       - alert: MusterFenceLinkFails
         expr: max by (cluster, controller, peer) (muster_node_findings{kind="fence_failed"})
         labels: {severity: warning}

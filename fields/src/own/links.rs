@@ -17,7 +17,8 @@ pub const ASK_AGAIN_PAUSE: Duration = Duration::from_millis(250);
 /// How often it asks again. Together the pauses cover two checks.
 pub const ASK_AGAIN_MAX: usize = 8;
 
-pub(super) const HARMLESS: &str = "Running jobs are not affected.";
+/// Several such faults together can end jobs, as when no two controllers reach each other.
+pub(super) const HARMLESS_ALONE: &str = "This alone stops no running job.";
 
 /// A finding that `muster status`, the doctor, the page and an alert tell in the same words.
 pub(super) struct Fault {
@@ -74,8 +75,9 @@ pub(super) fn of_controllers(list: Option<&ReplicaList>, pinged: &[ControllerAns
     let mut faults = Vec::new();
     for (name, address, answer) in pinged {
         if let Answer::Unreached { from, heard_by } = answer {
-            let what =
-                format!("{from} does not reach {name} at {address}. {name} runs: {heard_by} hears it. {HARMLESS}");
+            let what = format!(
+                "{from} does not reach {name} at {address}. {name} runs: {heard_by} hears it. {HARMLESS_ALONE}"
+            );
             faults.push(Fault::of_link(Alert::CommandsAreRelayed, name, what));
         }
     }
@@ -92,7 +94,7 @@ pub(super) fn of_controllers(list: Option<&ReplicaList>, pinged: &[ControllerAns
 }
 
 pub(super) fn between_controllers(from: &str, to: &str) -> Fault {
-    let what = format!("Controller {from} does not reach {to} at muster_replica_port. {HARMLESS}");
+    let what = format!("Controller {from} does not reach {to} at muster_replica_port. {HARMLESS_ALONE}");
     Fault::of_link(Alert::ControllerLinkFails, from, what)
 }
 
@@ -141,7 +143,7 @@ mod tests {
         mark_unreached(&mut pinged, "This host");
         let faults = of_controllers(Some(&list), &pinged);
         assert_eq!(seemed_broken, !faults.is_empty());
-        faults.into_iter().map(|fault| fault.what.replace(HARMLESS, "-")).collect()
+        faults.into_iter().map(|fault| fault.what.replace(HARMLESS_ALONE, "-")).collect()
     }
 
     #[test]

@@ -5,7 +5,7 @@ use muster_proto::wire::{NodeFinding, ReplicaList};
 
 use super::alerts::Alert;
 use super::doctor::{Advice, Check, Level};
-use super::links::{Fault, HARMLESS, leader_of};
+use super::links::{Fault, HARMLESS_ALONE, leader_of};
 
 const TIMEOUT_RUNS: &str = "Their running jobs end when SlurmdTimeout sets them DOWN.";
 const TIMEOUT_STANDS: &str = "SlurmdTimeout stands still, so running jobs continue unless their node's lease ends.";
@@ -48,9 +48,8 @@ pub(super) fn fault(leader: &str, finding: &NodeFinding) -> Option<Fault> {
     let fault = match finding.kind() {
         Kind::Unknown => return None,
         Kind::Relayed => {
-            let what =
-                format!("Traffic from {nodes} reaches the leading controller {leader} only through {peer}. {HARMLESS}");
-            link(Alert::NodesAreRelayed, what)
+            let what = format!("Traffic from {nodes} reaches the leading controller {leader} only through {peer}.");
+            link(Alert::NodesAreRelayed, format!("{what} Running jobs are not affected."))
         }
         Kind::Redirected => {
             let what = format!("{who} does not hear {nodes}, whose calls reach {peer}. {TIMEOUT_RUNS}");
@@ -59,7 +58,7 @@ pub(super) fn fault(leader: &str, finding: &NodeFinding) -> Option<Fault> {
         Kind::AllSilent => all_silent(Alert::AllNodesAreSilent, TIMEOUT_RUNS),
         Kind::TimeoutStopped => all_silent(Alert::SlurmdTimeoutStands, TIMEOUT_STANDS),
         Kind::PortUnreached => {
-            link(Alert::NodePortsAreUnreached, format!("{who} cannot call SlurmdPort of {nodes}. {HARMLESS}"))
+            link(Alert::NodePortsAreUnreached, format!("{who} cannot call SlurmdPort of {nodes}. {HARMLESS_ALONE}"))
         }
         Kind::FenceFailed => {
             let what = format!(
