@@ -44,6 +44,33 @@ expect '' "$(why | grep -E 'course|secret')" "hidden names"
 expect_part 'Reservation course has n[2-4]' "$(muster why "$JOB")"
 cancel "$JOB"
 
+# The advice for tasks of an array leaves those alone that run.
+# follow_task_advice ID TASK: the advice for ID must start that task.
+follow_task_advice() {
+  JOB=$1
+  await 15 '*would start now*' why
+  must as alice sh -c "$(why | grep -om1 'scontrol update .*TimeLimit=.*')"
+  await 15 RUNNING squeue -h -j "${array}_$2" -o %T
+  expect 'RUNNING 2:00:00' "$(squeue -h -j "${array}_1" -o '%T %l')" "the running task after the advice for $1"
+  expect_part "Job ${array}_$2 is RUNNING" "$(muster why "${array}_$2")"
+  must scancel "${array}_$2"
+}
+submit alice -a 1-4 --exclusive -t 120
+array=$JOB
+await 15 RUNNING squeue -h -j "${array}_1" -o %T
+follow_task_advice "${array}_4" 4
+follow_task_advice "$array" 2
+cancel_all
+
+# Nodes are out of service. The scheduler need not look at a second job of the same size.
+must scontrol update NodeName='n[2-4]' State=DRAIN Reason=repair
+for _ in 1 2; do
+  submit alice -N2 -t 5
+  expect_part 'It needs nodes that are out of service' "$(why)"
+  cancel "$JOB"
+done
+must scontrol update NodeName='n[2-4]' State=RESUME
+
 # The use of the account is that of another user.
 manage modify account physics set GrpTRES=cpu=2
 submit bob -n2 -t 10

@@ -88,9 +88,14 @@ fn array_pending(job: &Job) -> String {
     if !job.is_array() {
         return String::new();
     }
-    let ids: Vec<u32> = array::tasks(&job.row.pending_tasks).take(TASKS_NAMED_MAX).collect();
     let limit = if job.row.array_limit == 0 { String::new() } else { format!("%{}", job.row.array_limit) };
-    format!("[{}{limit}]", print_ids(&ids, 0))
+    format!("[{}{limit}]", pending_tasks(job))
+}
+
+/// The tasks of an array that have no record yet, as in "3-20".
+pub(super) fn pending_tasks(job: &Job) -> String {
+    let ids: Vec<u32> = array::tasks(&job.row.pending_tasks).take(TASKS_NAMED_MAX).collect();
+    print_ids(&ids, 0)
 }
 
 #[cfg(test)]

@@ -13,6 +13,7 @@ use muster_proto::durable::{JobTarget, NodePhase, UpdateJob};
 use muster_proto::wire::{JobChange, JobWhy};
 use tokio::task::JoinSet;
 
+use super::derived_fields::pending_tasks;
 use super::why_interrupted::{interruptions, paused_nodes};
 use super::why_limit::limit_text;
 use super::why_own::{own_cause, partition_text};
@@ -41,9 +42,10 @@ pub(crate) async fn why(
     }
     let mut why = search(controller, member, &job).await?;
     let holder = holder_of(controller, &job).await;
+    let id = id_in_commands(&job, target);
     let of_cause = match &why.cause {
         Cause::Nothing => vec!["It starts in a moment.".to_owned()],
-        Cause::Itself(denial) => vec![own_cause(member, *denial, &job, holder.as_deref(), &mut mentions)],
+        Cause::Itself(denial) => vec![own_cause(member, *denial, &job, &id, holder.as_deref(), &mut mentions)],
         Cause::Partitions(denials) => member.local.read(|cluster| {
             let rules = |name| cluster.partitions.get(name).filter(|_| privacy.shows_partitions).map(|it| &**it);
             denials.iter().map(|(name, denial)| partition_text(name, *denial, rules(name))).collect()
@@ -60,10 +62,19 @@ pub(crate) async fn why(
         ahead: why.ahead,
         start_ms: why.start_ms.unwrap_or(0),
         planned: why.is_planned,
-        remedies: why.remedies.iter().map(|change| remedy_text(change, &job)).collect(),
+        remedies: why.remedies.iter().map(|change| remedy_text(change, &id)).collect(),
         changes: why.remedies,
         ..answer
     })
+}
+
+/// Names only the waiting tasks that `target` means. With the id of their array, a command would change its running tasks too.
+fn id_in_commands(job: &Job, target: &JobTarget) -> String {
+    match (job.row.array_job_id, job.row.array_task.or(target.array_task)) {
+        (0, _) => job.row.job_id.to_string(),
+        (array, Some(task)) => format!("{array}_{task}"),
+        (array, None) => format!("{array}_[{}]", pending_tasks(job)),
+    }
 }
 
 /// Searches with the priority of listings, in a state that is kept from one question to the next: so only the first one
@@ -111,10 +122,10 @@ fn of_resources(
 ) -> Vec<String> {
     let now_ms = member.now_ms();
     let paused = member.local.read(|cluster| paused_nodes(cluster, job, now_ms));
-    if paused.is_some() && job.reason() == Reason::ReqNodeNotAvail {
+    if paused.is_some() && why.reason == Reason::ReqNodeNotAvail {
         return Vec::from_iter(paused);
     }
-    let named = why.watts.as_ref().map(super::power::shortfall_text).or_else(|| obstacle(job, mentions));
+    let named = why.watts.as_ref().map(super::power::shortfall_text).or_else(|| obstacle(job, why, mentions));
     let reserved = member.local.read(|cluster| reserved(cluster, job, now_ms, privacy, mentions));
     // If less time would help, enough is free now.
     let needs_less_time = why.remedies.iter().any(|change| change.time_limit_minutes != 0);
@@ -127,9 +138,9 @@ fn of_resources(
     sentences
 }
 
-/// What the last cycle has found in the way, if that is more than busy nodes.
-fn obstacle(job: &Job, mentions: &mut Mentions) -> Option<String> {
-    match (job.reason(), job.row.reason_detail.split_once("UnavailableNodes:")) {
+/// What the plan has found in the way, if that is more than busy nodes.
+fn obstacle(job: &Job, why: &Why, mentions: &mut Mentions) -> Option<String> {
+    match (why.reason, why.reason_detail.split_once("UnavailableNodes:")) {
         _ if job.row.claim.is_some() => Some(
             "Other jobs were preempted for it. It starts when their grace time is over and they have ended.".to_owned(),
         ),
@@ -141,7 +152,7 @@ fn obstacle(job: &Job, mentions: &mut Mentions) -> Option<String> {
         (_, Some((_, nodes))) if !nodes.is_empty() => {
             Some(format!("It needs nodes that are out of service: {}. See \"sinfo -R\".", mentions.nodes(nodes)))
         }
-        _ if job.row.reason_detail == NODES_DOWN => {
+        _ if why.reason_detail == NODES_DOWN => {
             Some("It needs nodes that are out of service. See \"sinfo -R\".".to_owned())
         }
         _ => None,
@@ -195,7 +206,7 @@ fn may_advise(cluster: &Cluster, change: &JobChange, privacy: &Privacy) -> bool 
 }
 
 /// The command sends what `muster_model::sched::update_of` has tried.
-fn remedy_text(change: &JobChange, job: &Job) -> String {
+fn remedy_text(change: &JobChange, id: &str) -> String {
     let JobChange { time_limit_minutes: minutes, nodes, tasks, partition } = change;
     let limit = TimeLimit::from_field(minutes.saturating_mul(60)).short();
     let all = [
@@ -206,7 +217,7 @@ fn remedy_text(change: &JobChange, job: &Job) -> String {
     ];
     let given = all.into_iter().filter(|(is_given, _, _)| *is_given);
     let (words, settings): (Vec<String>, Vec<String>) = given.map(|(_, words, setting)| (words, setting)).unzip();
-    format!("{}: scontrol update JobId={} {}", words.join(" and "), job.row.job_id, settings.join(" "))
+    format!("{}: scontrol update JobId={id} {}", words.join(" and "), settings.join(" "))
 }
 
 /// `1 node` or `2 nodes`.

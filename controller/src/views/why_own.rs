@@ -11,15 +11,15 @@ use muster_proto::durable::{HoldKind, dependency_term::Kind};
 use super::dependency;
 use crate::context::ReplicaContext;
 
-/// `holder` is the name of the user who has held it.
+/// `id` names the job in commands. `holder` is the name of the user who has held it.
 pub(super) fn own_cause(
     member: &ReplicaContext,
     denial: Denial,
     job: &Job,
+    id: &str,
     holder: Option<&str>,
     mentions: &mut Mentions,
 ) -> String {
-    let id = job.row.job_id;
     let mut terms = || {
         let text = dependency::open_text(member, job).unwrap_or_else(|| dependency::text(job));
         let all = job.spec().dependency.iter().flat_map(|dependency| &dependency.terms);
@@ -29,7 +29,7 @@ pub(super) fn own_cause(
         text
     };
     match denial {
-        Denial::Held => hold_text(job, holder),
+        Denial::Held => hold_text(job, id, holder),
         Denial::Dependency if job.spec().dependency.is_some() => format!("It waits for other jobs: {}.", terms()),
         Denial::DependencyNever if job.spec().dependency.is_some() => format!(
             "Its dependency can never be satisfied: {}. Cancel it, or remove the dependency with \
@@ -41,7 +41,7 @@ pub(super) fn own_cause(
     }
 }
 
-fn hold_text(job: &Job, holder: Option<&str>) -> String {
+fn hold_text(job: &Job, id: &str, holder: Option<&str>) -> String {
     if !job.is_held() {
         return "Another component of its heterogeneous job is held, or has not ended its last run.".to_owned();
     }
@@ -54,7 +54,7 @@ fn hold_text(job: &Job, holder: Option<&str>) -> String {
         ("", None) => String::new(),
         (detail, None) => format!(" ({detail})"),
     };
-    format!("It is held{how}. {who} can let it start with \"scontrol release {}\".", job.row.job_id)
+    format!("It is held{how}. {who} can let it start with \"scontrol release {id}\".")
 }
 
 /// `rules` is absent if the partition is gone, or the caller may not see it.

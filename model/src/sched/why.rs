@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use muster_dialect::state::Reason;
 use muster_proto::wire::JobChange;
 
 use crate::accounting::Owner;
@@ -25,6 +26,10 @@ use crate::sched::standing::Standing;
 pub struct Why {
     /// What keeps the job from starting.
     pub cause: Cause,
+    /// The reason that the plan gives it. Its row may get this only with the next cycle that has estimates.
+    pub reason: Reason,
+    /// The text that is shown instead of that reason.
+    pub reason_detail: String,
     /// The power budget that it waits for.
     pub watts: Option<Shortfall>,
     /// Jobs before it in the queue of its partitions.
@@ -69,7 +74,10 @@ impl Standing {
         let can_start_later = matches!(cause, Cause::Resources | Cause::Limit(_));
         let start_ms = if is_planned { Some(planned_ms) } else { self.earliest_ms(class).filter(|_| !job.is_het()) };
         let begin_ms = (cause == Cause::Itself(Denial::BeginTime)).then_some(readiness.begin_ms);
+        let new_reason = told.and_then(|waiting| Reason::from_code(u16::try_from(waiting.reason).ok()?));
         Why {
+            reason: new_reason.unwrap_or_else(|| job.reason()),
+            reason_detail: told.map_or(&job.row.reason_detail, |waiting| &waiting.detail).clone(),
             ahead: self.jobs_before(job.sluid()),
             watts: self.pool.watts.shortfalls.get(&job.sluid()).cloned(),
             start_ms: begin_ms.or(start_ms.filter(|_| cause == Cause::Resources)),

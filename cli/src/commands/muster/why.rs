@@ -36,7 +36,7 @@ async fn show(reach: &Reach, job: &JobTarget, arguments: &Arguments<'_>) -> u8 {
             *sentence = clusters::with_cluster_in_commands(sentence, &reach.cluster);
         }
     }
-    print(&if arguments.json() { clusters::document(json!(Why::from(why)), reach) } else { as_text(&why) })
+    print(&if arguments.json() { clusters::document(json!(Why::from(why)), reach) } else { as_text(&why, job) })
 }
 
 /// The queue knows why a job waits, and its records say how it has ended.
@@ -56,8 +56,10 @@ async fn ask(reach: &Reach, target: &JobTarget) -> Result<JobWhy, Refusal> {
     Ok(with_local_times(why, local))
 }
 
-fn as_text(why: &JobWhy) -> String {
-    let mut lines = vec![format!("Job {} is {}.", why.job_id, why.state)];
+fn as_text(why: &JobWhy, asked: &JobTarget) -> String {
+    // Users know a task by its index, and not by its own job id.
+    let id = asked.array_task.map_or_else(|| why.job_id.to_string(), |task| format!("{}_{task}", asked.job_id));
+    let mut lines = vec![format!("Job {id} is {}.", why.state)];
     lines.extend(why.causes.iter().cloned());
     match why.ahead {
         0 => {}
@@ -95,7 +97,7 @@ mod tests {
         };
         let text = "Job 12 is PENDING.\nAccount pa may have 2 jobs.\n3 jobs are before it in the queue.\n\
             It would start now with\n  partition debug: scontrol update JobId=12 Partition=debug\n";
-        assert_eq!(as_text(&why), text);
+        assert_eq!(as_text(&why, &JobTarget::default()), text);
         assert_eq!(json!(Why::from(why))["start_ms"], serde_json::Value::Null);
     }
 }

@@ -61,7 +61,7 @@ export function Why({ id, view, reason, isActive }: WhyProps) {
               }}
             />
             {why.would_start_now_with.map((text, at) => (
-              <Remedy id={id} text={text} change={mayApply ? why.changes[at] : undefined} />
+              <Remedy text={text} change={mayApply ? why.changes[at] : undefined} />
             ))}
           </>
         )}
@@ -92,8 +92,10 @@ const Causes = ({ causes, mentions }: Explanation) => (
 );
 
 /** `text` is the change in words, and then its command. */
-function Remedy({ id, text, change }: { id: string; text: string; change?: Change }) {
-  const [words = "", command] = text.split(": ");
+function Remedy({ text, change }: { text: string; change?: Change }) {
+  const [words = "", command = ""] = text.split(": ");
+  // Of an array, the command names only the tasks that wait.
+  const id = /JobId=(\S+)/.exec(command)?.[1] ?? "";
   const apply = ({ time_limit_minutes, nodes, tasks, partition }: Change) =>
     request("POST", slurm(["job", id]), {
       time_limit: time_limit_minutes ?? undefined,
