@@ -58,8 +58,8 @@ pub use groups::{group_id, group_name};
 pub use home::{Home, INSIDE_VARIABLE, SITE_CONF, inside_folder, replace_file};
 pub use names::{Names, controller_audience};
 pub use network::{
-    AllAddresses, Blocking, BoxFuture, BoxStream, Handover, Listener, Net, RELAY_MESSAGE_BYTES_MAX, RelayFrames, Tcp,
-    Tunnel, handed_listener, listen_host, listen_unix, look_up,
+    AllAddresses, BoxFuture, BoxStream, Handover, Listener, Net, RELAY_MESSAGE_BYTES_MAX, RelayFrames, Tcp, Tunnel,
+    handed_listener, listen_host, listen_unix, look_up,
 };
 pub use peers::peer::Peer;
 pub use platform::{FreeMemory, Platform, Random, WallClock};

@@ -2,16 +2,12 @@
 //!
 //! ```text
 //! Client (retries) ─► Transport: one try at one controller ─► outcome
-//!    ├── first_tries: the same for short commands, without a runtime (blocking_call)
 //!    ├── last_controller: where the next command of this user begins
 //!    ├── route: a relay through a follower, if the leader cannot be reached
 //!    └── watch, snapshot: streams that continue at another controller
 //! ```
 
-mod blocking_call;
-mod blocking_stream;
 mod dial;
-mod first_tries;
 mod last_controller;
 mod node;
 mod outcome;

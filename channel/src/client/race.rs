@@ -3,18 +3,13 @@
 //! The preferred controller has a head start. If it has not answered by then, the others are called too, and the first
 //! connection wins (as in RFC 8305). A controller that was named as the leader is first tried through a relay.
 
-use std::io;
-use std::net::{SocketAddr, TcpStream};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::stream::{FuturesUnordered, StreamExt};
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use rustix::io::Errno;
-use rustix::net::{AddressFamily, SocketFlags, SocketType};
 
 use super::route::Route;
 use super::transport::CONNECT;
-use crate::network::{BoxStream, Net, SlowLookUp, connect_within, look_up_blocking};
+use crate::network::{BoxStream, Net, connect_within};
 
 /// For a controller that is asked because it is next in `slurm.conf`.
 const HEAD_START: Duration = Duration::from_millis(40);
@@ -71,61 +66,12 @@ impl<'a> Race<'a> {
         attempts.extend(self.others().map(connect));
         attempts.filter_map(std::future::ready).next().await
     }
-
-    /// The same on this thread, up to the connection of TCP. It ends at the first name that is slow to look up, because only [`Race::run`]
-    /// can wait for several look-ups and connections at once.
-    ///
-    /// Blocks: it waits for the name service and the network.
-    pub(super) fn run_blocking(&self) -> Result<Option<(&'a str, TcpStream)>, SlowLookUp> {
-        let mut attempts = begin(self.preferred)?;
-        let first = first_connected(&mut attempts, self.head_start());
-        if first.is_some() || attempts.is_empty() {
-            return Ok(first);
-        }
-        for other in self.others() {
-            attempts.extend(begin(other)?);
-        }
-        Ok(first_connected(&mut attempts, CONNECT))
-    }
-}
-
-/// Starts a connection to each IP address of `address`.
-///
-/// Blocks: it asks the name service.
-fn begin(address: &str) -> Result<Vec<(&str, TcpStream)>, SlowLookUp> {
-    let found = look_up_blocking(address)?.into_iter();
-    Ok(found.filter_map(|place| Some((address, begin_at(place).ok()?))).collect())
-}
-
-fn begin_at(place: SocketAddr) -> io::Result<TcpStream> {
-    let family = if place.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
-    let socket =
-        rustix::net::socket_with(family, SocketType::STREAM, SocketFlags::NONBLOCK | SocketFlags::CLOEXEC, None)?;
-    match rustix::net::connect(&socket, &place) {
-        Ok(()) | Err(Errno::INPROGRESS) => Ok(socket.into()),
-        Err(why) => Err(why.into()),
-    }
-}
-
-/// Removes the attempts that end within `limit`, up to the first that succeeds. See EINPROGRESS in connect(2).
-fn first_connected<'a>(attempts: &mut Vec<(&'a str, TcpStream)>, limit: Duration) -> Option<(&'a str, TcpStream)> {
-    let until = Instant::now() + limit;
-    while !attempts.is_empty() {
-        let left = Timespec::try_from(until.saturating_duration_since(Instant::now())).ok()?;
-        let mut polled: Vec<_> = attempts.iter().map(|(_, stream)| PollFd::new(stream, PollFlags::OUT)).collect();
-        if poll(&mut polled, Some(&left)) == Err(Errno::INTR) {
-            continue;
-        }
-        let (address, stream) = attempts.remove(polled.iter().position(|one| !one.revents().is_empty())?);
-        if matches!(stream.take_error(), Ok(None)) && stream.set_nonblocking(false).is_ok() {
-            return Some((address, stream));
-        }
-    }
-    None
 }
 
 #[cfg(test)]
 mod tests {
+    use std::io;
+
     use super::*;
     use crate::network::{BoxFuture, Listener};
 

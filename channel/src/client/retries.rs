@@ -25,7 +25,7 @@ const LEADERS_NAMED_MAX: usize = 9;
 /// Pause after a refused credential. An administrator has to act, and the controller logs each refusal.
 const REFUSED_CREDENTIAL_PAUSE_MS: u32 = 5_000;
 /// A large request on a slow link looks like a stall on every route. So each change of its route lengthens the patience by this factor.
-pub(super) const PATIENCE_FACTOR: u32 = 4;
+const PATIENCE_FACTOR: u32 = 4;
 
 /// Calls the cluster. Cheap to clone.
 #[derive(Clone)]
@@ -44,34 +44,30 @@ type RefusalListener = Arc<dyn Fn(&str) + Send + Sync>;
 
 /// A request on its way to an answer.
 pub struct Question {
-    pub(super) encoded: Encoded,
+    encoded: Encoded,
     started: Instant,
     /// The first try that may have been carried out, by the monotonic clock and by the wall clock.
     unanswered: Option<(Instant, u64)>,
-    /// A leader that the first tries have learnt of, and could not reach.
-    pub(super) leader: Option<String>,
-    /// How long its route may stall before another one is tried.
-    pub(super) patience: Duration,
 }
 
 impl Question {
     fn new(encoded: Encoded) -> Self {
-        Self { encoded, started: Instant::now(), unanswered: None, leader: None, patience: STALL }
+        Self { encoded, started: Instant::now(), unanswered: None }
     }
 
     /// Whether it was sent to a controller that did not answer.
-    pub fn may_be_done(&self) -> bool {
+    fn may_be_done(&self) -> bool {
         self.unanswered.is_some()
     }
 
     /// A try that began at this time got no answer.
-    pub(super) fn on_silence(&mut self, began: (Instant, u64)) {
+    fn on_silence(&mut self, began: (Instant, u64)) {
         self.unanswered.get_or_insert(began);
     }
 
     /// The time since the first try that may have been carried out. The monotonic clock stands still while a host is
     /// suspended, so the wall clock counts if it says more. That can only cause a refusal, never a second execution.
-    pub(super) fn age_ms(&self, now: (Instant, u64)) -> u64 {
+    fn age_ms(&self, now: (Instant, u64)) -> u64 {
         let age_ms = |(at, wall_ms): (Instant, u64)| {
             u64::try_from((now.0 - at).as_millis()).unwrap_or(u64::MAX).max(now.1.saturating_sub(wall_ms))
         };
@@ -205,8 +201,10 @@ impl Client {
         let started = question.started;
         let (transport, give_up) = (&self.transport, self.transport.options.give_up);
         let mut pause = PAUSE_FIRST;
-        let mut times_named = u32::from(question.leader.is_some());
-        let mut next = question.leader.take().or_else(|| transport.warm_route().map(|route| route.address));
+        // How long a route may stall before another one is tried.
+        let mut patience = STALL;
+        let mut times_named = 0;
+        let mut next = transport.warm_route().map(|route| route.address);
         let mut busy: Option<Failure> = None;
         let mut named: Vec<String> = Vec::new();
         let mut unreachable = None;
@@ -224,7 +222,7 @@ impl Client {
                         }
                         (route.address.clone(), outcome)
                     }
-                    Some(leader) = Box::pin(transport.bypass(&route, question.patience)) => {
+                    Some(leader) = Box::pin(transport.bypass(&route, patience)) => {
                         next = Some(leader);
                         has_moved = true;
                         (route.address.clone(), Outcome::Silent)
@@ -240,7 +238,7 @@ impl Client {
             };
             // The way to another leader is no change of the route. It may lack large packets too, and must be left as soon.
             if has_moved && next.as_ref() == Some(&address) {
-                question.patience = question.patience.saturating_mul(PATIENCE_FACTOR);
+                patience = patience.saturating_mul(PATIENCE_FACTOR);
             }
             match outcome.or_redirect(|| !question.may_be_done() && self.is_hopeless(started))? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => match &self.on_refused_credential {

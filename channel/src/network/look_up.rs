@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use std::io;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::pin::pin;
-use std::sync::{Mutex, MutexGuard, PoisonError, mpsc};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use crate::outside::{Lane, RunningCall};
+use crate::outside::Lane;
 
 /// Longest wait for a name without a known address. By default the resolver tries three servers twice, for 5 s each
 /// (resolv.conf(5)).
@@ -25,8 +25,7 @@ const NAMES_MAX: usize = 200_000;
 /// Look-ups at once. A step on many nodes needs all their names.
 const THREADS_MAX: usize = 128;
 
-const SUBJECT: &str = "the name service";
-static LANE: Lane = Lane::new(SUBJECT, THREADS_MAX);
+static LANE: Lane = Lane::new("the name service", THREADS_MAX);
 static NAMES: Mutex<BTreeMap<String, Name>> = Mutex::new(BTreeMap::new());
 
 /// What this process knows about one host name.
@@ -40,10 +39,6 @@ struct Name {
     /// The start of the newest look-up, and a channel that is closed at its end.
     newest: Option<(Instant, watch::Receiver<()>)>,
 }
-
-/// The name service has not answered yet. [`look_up`] waits for the same look-up.
-#[derive(Debug, PartialEq, Eq)]
-pub(crate) struct SlowLookUp;
 
 /// The socket addresses of `address`, which is `host:port`.
 ///
@@ -67,32 +62,6 @@ pub(super) fn look_up_ahead(address: &str) {
     {
         begin(host);
     }
-}
-
-/// Like [`look_up`], for a command without a runtime. It asks only for names that it does not know, and returns no address
-/// if the look-up has failed.
-///
-/// Blocks: it waits for the name service, for at most [`NEWER_ANSWER_MAX`].
-pub(crate) fn look_up_blocking(address: &str) -> Result<Vec<SocketAddr>, SlowLookUp> {
-    look_up_blocking_with(address, ask_name_service)
-}
-
-/// Blocks: it waits for `ask`, for at most [`NEWER_ANSWER_MAX`].
-fn look_up_blocking_with(
-    address: &str,
-    ask: impl FnOnce(&str) + Send + 'static,
-) -> Result<Vec<SocketAddr>, SlowLookUp> {
-    if let Ok(literal) = address.parse() {
-        return Ok(vec![literal]);
-    }
-    let Ok((host, port)) = split(address) else { return Ok(Vec::new()) };
-    if !names().contains_key(host) {
-        let _ = spawn_thread(host.to_owned(), ask).recv_timeout(NEWER_ANSWER_MAX);
-    }
-    if first_look_up(address).is_some() {
-        return Err(SlowLookUp);
-    }
-    Ok(known(host, port).unwrap_or_default())
 }
 
 /// Waits for `connecting`, a connection to `address`, for at most `limit`. The wait for its first look-up does not count.
@@ -144,7 +113,7 @@ fn begin(host: &str) -> (watch::Receiver<()>, Duration) {
 fn spawn(host: String) -> watch::Receiver<()> {
     let (running, ended) = watch::channel(());
     crate::tasks::spawn(async move {
-        let asked = LANE.call(target_of(&host), FIRST_ANSWER_MAX, move || {
+        let asked = LANE.call(format!("the look-up of {host}"), FIRST_ANSWER_MAX, move || {
             ask_name_service(&host);
             drop(running);
         });
@@ -152,26 +121,6 @@ fn spawn(host: String) -> watch::Receiver<()> {
         let _ = asked.await;
     });
     ended
-}
-
-/// Begins a look-up without a runtime, which a lane would need. The channel is closed at its end, or if there is no thread.
-fn spawn_thread(host: String, ask: impl FnOnce(&str) + Send + 'static) -> mpsc::Receiver<()> {
-    let (running, ended) = watch::channel(());
-    names().entry(host.clone()).or_default().newest = Some((Instant::now(), ended));
-    let listed = RunningCall::begin(SUBJECT, target_of(&host), NEWER_ANSWER_MAX);
-    let (sender, receiver) = mpsc::channel();
-    let _ = std::thread::Builder::new().spawn(move || {
-        ask(&host);
-        drop(listed);
-        drop(running);
-        drop(sender);
-    });
-    receiver
-}
-
-/// How a look-up is named while it hangs.
-fn target_of(host: &str) -> String {
-    format!("the look-up of {host}")
 }
 
 /// Blocks: it waits for the name service.
@@ -235,23 +184,6 @@ mod tests {
         let _running = hang("new", &[]);
         let error = connect_within(Duration::from_secs(2), "new:7", look_up("new:7")).await.unwrap_err();
         assert_eq!(error.to_string(), "cannot look up the address of new: the name service does not answer");
-    }
-
-    #[tokio::test]
-    async fn a_command_leaves_a_slow_look_up_running_and_gets_its_answer_later() {
-        let (answer, answered) = mpsc::channel::<()>();
-        let ask = move |host: &str| {
-            let _ = answered.recv();
-            names().get_mut(host).unwrap().last_good = vec![[192, 0, 2, 1].into()];
-        };
-        assert_eq!(look_up_blocking_with("slow:7", ask), Err(SlowLookUp));
-        assert_eq!(look_up_blocking_with("slow:7", |_| unreachable!("it is being asked")), Err(SlowLookUp));
-        assert!(crate::outside::hangs().iter().any(|hang| hang.target == "the look-up of slow"));
-
-        let mut waiting = pin!(look_up("slow:7"));
-        assert!(futures::FutureExt::now_or_never(&mut waiting).is_none());
-        drop(answer);
-        assert_eq!(waiting.await.unwrap(), ["192.0.2.1:7".parse().unwrap()]);
     }
 
     #[tokio::test(start_paused = true)]

@@ -11,10 +11,9 @@ mod unix;
 
 pub use handed::{Handover, handed_listener};
 pub use listen_host::{AllAddresses, listen_host};
+pub(crate) use look_up::connect_within;
 pub use look_up::look_up;
-pub(crate) use look_up::{SlowLookUp, connect_within, look_up_blocking};
-pub(crate) use net::unused_server_name;
-pub use net::{Blocking, BoxFuture, BoxStream, Listener, Net};
+pub use net::{BoxFuture, BoxStream, Listener, Net};
 pub(crate) use read_count::ReadCount;
 pub use tcp::Tcp;
 pub use tunnel::{RELAY_MESSAGE_BYTES_MAX, RelayFrames, Tunnel};

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_proto::wire::knocked::Answer;
-use rustls::pki_types::ServerName;
 use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::connect_within;
@@ -22,19 +21,6 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin + 'static {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin + 'static> Stream for T {}
 /// See [`Stream`].
 pub type BoxStream = Box<dyn Stream>;
-
-/// What a connection of the system's TCP needs to be one of a [`Net`].
-pub enum Blocking {
-    /// Nothing.
-    Plain,
-    /// A handshake with these settings.
-    Tls(Arc<rustls::ClientConfig>),
-}
-
-/// rustls requires a name for each server. It is never sent, because certificates name members of the cluster and not hosts.
-pub(crate) fn unused_server_name() -> ServerName<'static> {
-    ServerName::try_from("muster.invalid").expect("it is a host name")
-}
 
 /// The network. Addresses are `host:port`.
 pub trait Net: Send + Sync + 'static {
@@ -67,10 +53,6 @@ pub trait Net: Send + Sync + 'static {
         Box::pin(async { None })
     }
 
-    /// How a command may open a connection itself, without a runtime. `None`: it may not.
-    fn blocking(&self) -> Option<Blocking> {
-        None
-    }
     /// Listens; port 0 picks a free one.
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>>;
     /// When the first certificate expires that this process shows or trusts, seconds since the epoch.

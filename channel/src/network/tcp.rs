@@ -8,7 +8,7 @@ use muster_proto::wire::knocked::Answer;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use super::look_up::{look_up, look_up_ahead};
-use super::net::{Blocking, BoxFuture, BoxStream, Listener, Net};
+use super::net::{BoxFuture, BoxStream, Listener, Net};
 use crate::peers::peer::Peer;
 
 /// Connections that wait to be accepted. Ten thousand nodes connect at once when their leader dies. The kernel's limit
@@ -61,10 +61,6 @@ impl Net for Tcp {
                 Err(_) => None,
             }
         })
-    }
-
-    fn blocking(&self) -> Option<Blocking> {
-        Some(Blocking::Plain)
     }
 
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {

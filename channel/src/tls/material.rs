@@ -104,7 +104,7 @@ impl Tls {
     }
 
     /// Whether this is a command that has read the files a moment ago.
-    pub(super) fn is_just_read(&self) -> bool {
+    fn is_just_read(&self) -> bool {
         self.own.role == Role::Client && self.first_read.elapsed() < JUST_READ
     }
 

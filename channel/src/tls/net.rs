@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use rustls::ClientConfig;
+use rustls::pki_types::ServerName;
 use thiserror::Error;
 use tokio::io::AsyncReadExt;
 use tokio_rustls::TlsConnector;
@@ -13,7 +14,7 @@ use tokio_rustls::client::TlsStream;
 use super::listen::{Served, TlsListener};
 use super::material::Tls;
 use super::revocable::first_of;
-use crate::network::{Blocking, BoxFuture, BoxStream, Listener, Net, unused_server_name};
+use crate::network::{BoxFuture, BoxStream, Listener, Net};
 use crate::peers::identity::ExpectedPeer;
 
 /// Connects to controllers of the cluster, unless [`Net::wanting`] names another peer.
@@ -59,17 +60,6 @@ impl Net for TlsNet {
             let certificate = first_of(stream.get_ref().1.peer_certificates());
             Ok(tls.revocable(Box::new(stream), certificate))
         })
-    }
-
-    fn blocking(&self) -> Option<Blocking> {
-        match self.inner.blocking()? {
-            Blocking::Plain if !self.tls.dials() => Some(Blocking::Plain),
-            // A look at older files needs a lane, because their file system may hang.
-            Blocking::Plain if self.tls.is_just_read() => {
-                Some(Blocking::Tls(self.tls.material().dial(self.wanted.clone())))
-            }
-            Blocking::Plain | Blocking::Tls(_) => None,
-        }
     }
 
     fn probe_port(&self, address: &str, within: Duration) -> BoxFuture<'static, Option<Result<(), io::ErrorKind>>> {
@@ -120,7 +110,9 @@ impl Net for TlsNet {
 
 /// The client's side of a handshake.
 pub(super) async fn handshake(config: Arc<ClientConfig>, stream: BoxStream) -> io::Result<TlsStream<BoxStream>> {
-    let mut stream = TlsConnector::from(config).connect(unused_server_name(), stream).await.map_err(refused_by_us)?;
+    // rustls requires a name for each server. It is never sent, because certificates name members of the cluster and not hosts.
+    let name = ServerName::try_from("muster.invalid").expect("it is a host name");
+    let mut stream = TlsConnector::from(config).connect(name, stream).await.map_err(refused_by_us)?;
     // In TLS 1.3 the server checks our certificate after the handshake. Its first byte says that it was accepted.
     stream.read_u8().await.map_err(refused_by_them)?;
     Ok(stream)

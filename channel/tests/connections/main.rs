@@ -2,7 +2,7 @@
 
 #![allow(clippy::unwrap_used)]
 
-mod blocking_call;
+mod calls;
 mod credentials;
 mod service;
 mod slow_answers;

@@ -3,7 +3,7 @@
 // A panic in a helper function should fail the test.
 
 mod authority;
-mod blocking;
+mod commands;
 mod patience;
 mod server;
 

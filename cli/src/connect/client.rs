@@ -5,9 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, LazyLock, Mutex, Once};
 use std::time::Duration;
 
-use muster_channel::{
-    Blocking, BoxFuture, BoxStream, CallError, ClientOptions, Credentials, Listener, Names, Net, Platform, Question,
-};
+use muster_channel::{BoxFuture, BoxStream, CallError, ClientOptions, Credentials, Listener, Names, Net, Platform};
 use muster_dialect::errno;
 use muster_proto::wire::{Failure, reply, request};
 use tokio::runtime::Runtime;
@@ -131,7 +129,7 @@ impl Client {
     pub(crate) async fn call(&self, body: request::Body) -> Result<reply::Body, CallError> {
         let Some(reporter) = stale::is_taken(&self.program, &body) else {
             let client = if needs_admin_host(&body) { self.as_host() } else { self };
-            return client.ask(client.inner.question(body)).await;
+            return client.ask(body).await;
         };
         let is_told = stale::is_told(&body);
         let (answer, age) = tokio::select! {
@@ -165,37 +163,9 @@ impl Client {
         self.promptly(self.inner.call_stale(body)).await.map(|(body, _)| body)
     }
 
-    /// As [`Client::call`], for commands that wait for the answer and do nothing else. If a controller answers
-    /// at once, no runtime is started.
-    ///
-    /// # Errors
-    /// See [`CallError`].
-    pub(crate) fn call_now(&self, body: request::Body) -> Result<reply::Body, CallError> {
-        let mut question = self.inner.question(body);
-        self.first_tries(&mut question)?.map_or_else(|| block_on(self.ask(question)), Ok)
-    }
-
-    /// A listing for a command that does nothing else meanwhile: the first tries block the thread.
-    pub(super) async fn list(&self, body: request::Body) -> Result<reply::Body, CallError> {
-        if stale::is_taken(&self.program, &body).is_some() {
-            return self.call(body).await;
-        }
-        let mut question = self.inner.question(body);
-        match self.first_tries(&mut question)? {
-            Some(answer) => Ok(answer),
-            None => self.ask(question).await,
-        }
-    }
-
-    fn first_tries(&self, question: &mut Question) -> Result<Option<reply::Body>, CallError> {
-        let answer = self.inner.ask_at_once(question)?;
-        self.reached.fetch_or(answer.is_some() || question.may_be_done(), Ordering::Relaxed);
-        Ok(answer)
-    }
-
-    async fn ask(&self, question: Question) -> Result<reply::Body, CallError> {
+    async fn ask(&self, body: request::Body) -> Result<reply::Body, CallError> {
         tokio::select! {
-            answer = self.inner.ask(question) => answer,
+            answer = self.inner.call(body) => answer,
             why = self.not_reached() => Err(why),
         }
     }
@@ -288,10 +258,6 @@ impl Net for ObservedNet {
 
     fn secure(&self, stream: BoxStream) -> BoxFuture<'static, std::io::Result<BoxStream>> {
         self.net.secure(stream)
-    }
-
-    fn blocking(&self) -> Option<Blocking> {
-        self.net.blocking()
     }
 
     fn listen(&self, address: &str) -> BoxFuture<'static, std::io::Result<Box<dyn Listener>>> {

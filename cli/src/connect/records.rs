@@ -5,7 +5,7 @@ use muster_fields::own::{AccountTree, IdleGpus, JobRecords};
 use muster_fields::records::{Job, PackedJobs};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::{
-    HistoryPage, JobList, ListHistory, ListIdleGpus, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords,
+    JobList, ListHistory, ListIdleGpus, ListJobs, ListNodes, ListPartitions, ListPriorities, ListRecords,
     ListReservations, ListShares, ListSteps, LiveUse, MeasureJobs, NodeList, PartitionInfo, PriorityList, RecordList,
     ReportUsage, ReservationList, ShareInfo, StepList, UsageReport, reply, request,
 };
@@ -23,19 +23,15 @@ impl Client {
 
     /// For a long listing.
     pub(crate) async fn packed_jobs(&self, question: ListJobs, cluster: &str) -> Result<PackedJobs, Refusal> {
-        let is_short = !question.targets.is_empty();
         let body =
             request::Body::ListJobs(ListJobs { packed: true, shares_parts: true, shares_records: true, ..question });
-        let answer = if is_short { self.list(body).await } else { self.call(body).await };
-        packed(answer, cluster)
+        packed(self.call(body).await, cluster)
     }
 
     /// One page of [`Client::read_history`].
     pub(super) async fn history_page(&self, question: ListHistory, cluster: &str) -> Result<PackedJobs, Refusal> {
-        let is_short = !question.targets.is_empty() && question.page == Some(HistoryPage::default());
         let body = request::Body::ListHistory(question);
-        let answer = if is_short { self.list(body).await } else { self.call(body).await };
-        packed(answer, cluster)
+        packed(self.call(body).await, cluster)
     }
 
     /// The runs of a few jobs with their steps, also if they ended long ago.
@@ -84,7 +80,7 @@ impl Client {
     /// The nodes of a host list. An empty list means all.
     pub(super) async fn named_nodes(&self, list: &str) -> Result<NodeList, Refusal> {
         let question = ListNodes { names: list.to_owned(), ..ListNodes::default() };
-        match self.list(request::Body::ListNodes(question)).await {
+        match self.call(request::Body::ListNodes(question)).await {
             Ok(reply::Body::Nodes(list)) => Ok(list),
             other => Err(refusal(other)),
         }
@@ -93,7 +89,7 @@ impl Client {
     /// Both in one request. A controller of an older version needs a second one.
     pub(crate) async fn nodes_and_partitions(&self) -> Result<(NodeList, Vec<PartitionInfo>), Refusal> {
         let question = ListNodes { with_partitions: true, ..ListNodes::default() };
-        let mut list = match self.list(request::Body::ListNodes(question)).await {
+        let mut list = match self.call(request::Body::ListNodes(question)).await {
             Ok(reply::Body::Nodes(list)) => list,
             other => return Err(refusal(other)),
         };
@@ -140,7 +136,7 @@ impl Client {
     }
 
     pub(crate) async fn partitions(&self) -> Result<Vec<PartitionInfo>, Refusal> {
-        match self.list(request::Body::ListPartitions(ListPartitions::default())).await {
+        match self.call(request::Body::ListPartitions(ListPartitions::default())).await {
             Ok(reply::Body::Partitions(list)) => Ok(list.partitions),
             other => Err(refusal(other)),
         }

@@ -64,7 +64,7 @@ impl Submission {
                 Ok::<_, CallError>(())
             })?;
         }
-        match client.call_now(request::Body::Submit(self.into_request()))? {
+        match block_on(client.call(request::Body::Submit(self.into_request())))? {
             reply::Body::Submitted(submitted) => Ok(submitted),
             _ => Err(refusal::unexpected()),
         }

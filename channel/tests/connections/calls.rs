@@ -1,12 +1,12 @@
-//! A command's blocking call, without a runtime, to a real server.
+//! A command's call to real servers.
 
 use std::collections::VecDeque;
 use std::io::Write;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use muster_channel::{Client, ClientOptions, NoAuth, Platform, serve};
-use muster_proto::wire::{ConfigText, Done, NotLeader, Ping, Submit, reply, request};
+use muster_channel::{CallError, Client, ClientOptions, NoAuth, Platform, serve};
+use muster_proto::wire::{Done, NotLeader, Ping, Submit, reply, request};
 use tokio::runtime::Runtime;
 use tonic::Status;
 
@@ -48,6 +48,10 @@ impl Servers {
         address
     }
 
+    fn ping(&self, controllers: Vec<String>) -> Result<reply::Body, CallError> {
+        self.runtime.block_on(self.client(controllers).call(request::Body::Ping(Ping {})))
+    }
+
     fn client(&self, controllers: Vec<String>) -> Client {
         let options = ClientOptions {
             cluster: "c".into(),
@@ -80,42 +84,14 @@ fn an_absent_controller_is_skipped_and_a_follower_names_the_leader() {
     let mut servers = Servers::new();
     let leader = servers.open(Ok(done()));
     let follower = servers.open(Ok(not_leader(&leader)));
-    let client = servers.client(vec![closed(), follower]);
-    let mut question = client.question(request::Body::Ping(Ping {}));
-    assert_eq!(client.ask_at_once(&mut question).expect("no refusal"), Some(done()));
+    assert_eq!(servers.ping(vec![closed(), follower]).expect("answered"), done());
 }
 
 #[test]
-fn an_answer_of_many_frames_is_complete() {
+fn a_request_that_the_server_cannot_read_is_not_repeated() {
     let mut servers = Servers::new();
-    let text = ConfigText { ..ConfigText::default() };
-    let server = servers.open(Ok(reply::Body::Config(text.clone())));
-    let client = servers.client(vec![server]);
-    let mut question = client.question(request::Body::Ping(Ping {}));
-    assert_eq!(client.ask_at_once(&mut question).expect("no refusal"), Some(reply::Body::Config(text)));
-}
-
-#[test]
-fn a_request_without_an_answer_is_repeated_through_the_usual_stack() {
-    let mut servers = Servers::new();
-    let server = servers.open(Err(Status::invalid_argument("garbage")));
-    let client = servers.client(vec![server]);
-    let mut question = client.question(request::Body::Ping(Ping {}));
-    assert_eq!(client.ask_at_once(&mut question).expect("no refusal"), None);
-    assert!(question.may_be_done(), "it was sent");
-    let error = servers.runtime.block_on(client.ask(question)).expect_err("the server refuses");
-    assert_eq!(error.to_string(), "garbage");
-}
-
-#[test]
-fn followers_that_name_each_other_are_not_followed_endlessly() {
-    let mut servers = Servers::new();
-    let other = closed();
-    let server = servers.open(Ok(not_leader(&other)));
-    let client = servers.client(vec![server.clone(), server]);
-    let mut question = client.question(request::Body::Ping(Ping {}));
-    assert_eq!(client.ask_at_once(&mut question).expect("no refusal"), None);
-    assert!(!question.may_be_done(), "nobody took it");
+    let server = servers.open_in_turn(|_| vec![Err(Status::invalid_argument("garbage")), Ok(done())]);
+    assert_eq!(servers.ping(vec![server]).expect_err("the server refuses").to_string(), "garbage");
 }
 
 #[test]
@@ -123,21 +99,7 @@ fn a_controller_that_was_elected_while_it_was_asked_is_asked_again() {
     let mut servers = Servers::new();
     let elected = servers.open_in_turn(|own| vec![Ok(not_leader(own)), Ok(done())]);
     // Trying the controllers in turn would not be enough: the others do not run.
-    let client = servers.client(vec![elected, closed(), closed()]);
-    let answer = servers.runtime.block_on(client.call(request::Body::Ping(Ping {})));
-    assert_eq!(answer.expect("answered"), done());
-}
-
-#[test]
-fn a_large_request_uses_the_usual_stack() {
-    let mut servers = Servers::new();
-    let server = servers.open(Ok(done()));
-    let client = servers.client(vec![server]);
-    let submit = Submit { script: vec![b'x'; 100_000].into(), ..Default::default() };
-    let mut question = client.question(request::Body::Submit(submit));
-    assert_eq!(client.ask_at_once(&mut question).expect("no refusal"), None);
-    let answer = servers.runtime.block_on(client.ask(question));
-    assert_eq!(answer.expect("answered"), done());
+    assert_eq!(servers.ping(vec![elected, closed(), closed()]).expect("answered"), done());
 }
 
 /// Opens streams on one connection, each with the header of a message of 4 MiB and nothing else.
