@@ -102,6 +102,17 @@ test("a button applies the advice, and the times of its explanation are those of
   sh("cancel_all; scontrol delete reservation repair");
 });
 
+test("the advice for an array leaves its running task alone", async ({ page }) => {
+  sh("add_reservation repair Users=root Nodes='n[2-4]' StartTime=now+40minutes Duration=60");
+  const job = sh("batch alice -a 1-3 --exclusive -t 120");
+  await eventually(`queued ${job}_1 %T`).toBe("RUNNING");
+  await logIn(page, "alice", `jobs/${job}`);
+  await act(page, "Apply");
+  await eventually(`queued ${job}_3 '%T %l'`).toMatch(/^RUNNING 3[5-8]:00$/);
+  expect(sh(`queued ${job}_1 '%T %l'`)).toBe("RUNNING 2:00:00");
+  sh("cancel_all; scontrol delete reservation repair");
+});
+
 test("a user finds a free GPU, sees the own jobs first, and cancels several", async ({ page }) => {
   const [one, other] = [sh("batch alice -p gpu --gpus=1 -J mine"), sh("batch alice -a 1-5 -H -J mine")];
   const foreign = sh("batch bob -w n1 --gpus=2 -J a-name-of-thirty-characters-xx");
