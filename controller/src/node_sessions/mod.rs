@@ -16,6 +16,7 @@ mod quiet_times;
 mod redirects;
 mod refusal;
 mod sessions;
+mod turnover;
 
 pub(crate) use closed_port::is_drained_for_port;
 pub(crate) use config_hash::ConfigHash;

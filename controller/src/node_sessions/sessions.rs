@@ -12,6 +12,7 @@ use tokio::sync::{Notify, oneshot, watch};
 use tokio::time::Instant;
 
 use super::outbound::{Outbound, message};
+use super::turnover::Turnover;
 
 /// Bytes of what a node says about its files. A longer answer counts as none.
 const HOST_CONFIG_BYTES_MAX: usize = 16 * 1024;
@@ -62,6 +63,7 @@ struct OpenSessions {
     newcomers: BTreeSet<u32>,
     /// Nodes for whose session the start of a job waits.
     awaited: BTreeSet<u32>,
+    turnover: Turnover,
     last_number: u64,
 }
 
@@ -140,6 +142,7 @@ impl NodeSessions {
         open.last_number += 1;
         let number = open.last_number;
         open.newcomers.insert(node);
+        open.turnover.note(node);
         let (config_version, host_config) = (Arc::new(Mutex::new(config_version)), Arc::default());
         let link = NodeLink {
             number,
@@ -164,6 +167,11 @@ impl NodeSessions {
         drop(open);
         self.arrived.notify_one();
         (number, end)
+    }
+
+    /// Returns whether `node` may be asked to register again now. It is then expected to do so.
+    pub(crate) fn may_send_away(&self, node: u32) -> bool {
+        self.sessions.lock().expect("no holder of this lock panics").turnover.admit(node)
     }
 
     /// Session `number` of `node` comes through the controller `relay`.

@@ -255,10 +255,11 @@ impl Session {
         let RegisteredNode { member, node, term, .. } = &self.registered_node;
         // A node gets other witnesses by registering again. That must not add to a crowd.
         let is_calm = member.greetings.calm_for() >= CALM;
-        let (lease_wanted_ms, witnesses_outdated) = member.local.read(|cluster| {
+        let (lease_wanted_ms, has_outdated_witnesses) = member.local.read(|cluster| {
             let of = |node| (cluster.lease_wanted_of_ms(node), is_calm && cluster.are_witnesses_outdated(node));
             cluster.nodes.get(*node).map_or((0, false), |node| of(node))
         });
+        let witnesses_outdated = has_outdated_witnesses && member.sessions.may_send_away(*node);
         let fencing_token = Some(member.local.fencing_token(*term));
         let is_failing = member.local.read(|cluster| cluster.nodes.get(*node).is_some_and(|node| node.row.fail));
         let ack = HeartbeatAck {
