@@ -75,7 +75,8 @@ pub(crate) fn settings(name: &str, disk: &MemoryDisk, controllers: Vec<String>) 
         own_uid: SLURM,
         timers: Timers {
             ask_to_join: Duration::from_millis(20),
-            health_check: Duration::from_millis(20),
+            // A leader whose thread waits for five of these rounds hands over. A busy machine must not cause that.
+            health_check: Duration::from_millis(500),
             raft: raft_timers(),
             ..Timers::default()
         },
