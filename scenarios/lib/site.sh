@@ -170,8 +170,9 @@ delay_return() {
   ( (sleep "$SCENARIO_RETURN_S" && kill -CONT "$pid") >/dev/null 2>&1 &)
 }
 
-# Called after each step that the cluster has accepted.
+# Called after each step that the cluster has accepted. A scenario without daemons has no leader to kill.
 end_step() {
+  compgen -G "$DIR/run/*.pid" >/dev/null || return 0
   case ${SCENARIO_KILL_LEADER:-} in
     '') ;;
     once) [ -n "${IS_SETUP:-}" ] || [ -e "$DIR/log/kills" ] || kill_leader ;;
