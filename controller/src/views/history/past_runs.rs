@@ -11,12 +11,13 @@ use muster_proto::wire::ListHistory;
 use muster_raft_store::{FoundRows, KeyAndValue};
 
 use super::preview::Preview;
+use super::search::Search;
 use crate::purge::Disk;
 use crate::request::{Refusal, Visibility, damaged_row, decode_row};
 use crate::state::PART_RECORDS;
 
 /// The rows of the history: those on disk, or those of a test.
-pub(super) trait StoredRuns {
+pub(super) trait StoredRuns: Sync {
     /// As [`muster_raft_store::Replica::find_rows`].
     fn find(&self, range: &KeyRange, limit: usize, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<FoundRows, Refusal>;
     /// The runs with these keys, which are in ascending order.
@@ -29,6 +30,7 @@ pub(super) struct PastRuns<'a> {
     filters: BTreeSet<HistoryFilter<'a>>,
     /// What is left to read, the last range first.
     ranges: Vec<(HistoryFilter<'a>, KeyRange)>,
+    search: Search,
 }
 
 impl<'a> PastRuns<'a> {
@@ -40,7 +42,7 @@ impl<'a> PastRuns<'a> {
             ranges.extend(from_key(*filter, filter.ranges(request.start_ms, request.end_ms), key));
         }
         ranges.sort_unstable_by(|(_, one), (_, other)| other.from.cmp(&one.from));
-        Self { request, filters, ranges }
+        Self { request, filters, ranges, search: Search::default() }
     }
 
     /// The key at which the next read begins. `None`: all runs were read.
@@ -52,7 +54,8 @@ impl<'a> PastRuns<'a> {
     pub(super) fn read(&mut self, stored: &impl StoredRuns, preview: &Preview) -> Result<Vec<(Vec<u8>, Job)>, Refusal> {
         let Some((filter, range)) = self.ranges.pop() else { return Ok(Vec::new()) };
         let is_index = range.table != Table::History;
-        let found = stored.find(&range, PART_RECORDS, &|value| is_index || preview.passes(value))?;
+        let find = |range: &KeyRange| stored.find(range, PART_RECORDS, &|value| is_index || preview.passes(value));
+        let found = if is_index { find(&range)? } else { self.search.read(&range, &find)? };
         if let Some(next) = found.next {
             self.continue_at(next, filter, range);
         }
@@ -132,8 +135,9 @@ fn narrowest<'a>(visibility: &'a Visibility, request: &'a ListHistory) -> BTreeS
 
 #[cfg(test)]
 mod tests {
-    use std::cell::Cell;
     use std::collections::BTreeMap;
+    use std::sync::atomic::AtomicUsize;
+    use std::sync::atomic::Ordering::Relaxed;
 
     use muster_model::cluster::history_rows;
     use muster_proto::durable::{Identity, JobSpec, JobTarget, Policy, Request, TaskRange};
@@ -149,14 +153,14 @@ mod tests {
     /// The tables of the history, and how many of their rows were read.
     struct Store {
         rows: BTreeMap<(Table, Vec<u8>), Vec<u8>>,
-        read: Cell<usize>,
+        read: AtomicUsize,
     }
 
     impl Store {
         fn of(jobs: &[JobRow]) -> Self {
             let rows = jobs.iter().flat_map(|job| history_rows(job.clone(), 1));
             let rows = rows.map(|row| ((row.table, row.key), row.value.expect("history is only ever added to")));
-            Self { rows: rows.collect(), read: Cell::new(0) }
+            Self { rows: rows.collect(), read: AtomicUsize::new(0) }
         }
 
         /// The SLUIDs of the jobs that are listed, in ascending order. Each read begins anew, as a page does.
@@ -178,7 +182,7 @@ mod tests {
         /// Looks at three rows at most, so that most ranges take several reads.
         fn find(&self, range: &KeyRange, _: usize, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<FoundRows, Refusal> {
             let mut rows = self.rows.range((range.table, range.from.clone())..(range.table, range.to.clone()));
-            let searched = rows.by_ref().take(3).inspect(|_| self.read.set(self.read.get() + 1));
+            let searched = rows.by_ref().take(3).inspect(|_| _ = self.read.fetch_add(1, Relaxed));
             let found = searched.filter(|(_, value)| is_wanted(value));
             let found = found.map(|((_, key), value)| (key.clone(), value.clone())).collect();
             Ok(FoundRows { rows: found, next: rows.next().map(|((_, key), _)| key.clone()) })
@@ -186,7 +190,7 @@ mod tests {
 
         fn runs(&self, keys: &[&[u8]]) -> Result<Vec<Option<Vec<u8>>>, Refusal> {
             assert!(keys.is_sorted());
-            self.read.set(self.read.get() + keys.len());
+            self.read.fetch_add(keys.len(), Relaxed);
             Ok(keys.iter().map(|key| self.rows.get(&(Table::History, key.to_vec())).cloned()).collect())
         }
     }
@@ -308,7 +312,7 @@ mod tests {
         let request = ListHistory { targets, start_ms, end_ms, duplicates: true, ..ListHistory::default() };
         let store = Store::of(&runs);
         assert_eq!(store.list(&Visibility::All, &request).unwrap().len(), 61);
-        assert!(store.read.get() < 200, "{}", store.read.get());
+        assert!(store.read.load(Relaxed) < 200, "{}", store.read.load(Relaxed));
     }
 
     #[test]
@@ -325,7 +329,7 @@ mod tests {
         for (listed, query) in queries {
             let [few, many] = [&few, &many].map(|jobs| {
                 let store = Store::of(jobs);
-                (store.list(&Visibility::All, &query).unwrap().len(), store.read.get())
+                (store.list(&Visibility::All, &query).unwrap().len(), store.read.load(Relaxed))
             });
             assert!(few == many && few.0 == listed && few.1 <= 2 * listed, "{query:?}: {few:?}, {many:?}");
         }
