@@ -15,6 +15,7 @@ use super::rows::{EncodedRows, PageRows};
 use crate::context::ReplicaContext;
 use crate::purge::Disk;
 use crate::request::{Refusal, Visibility};
+use crate::state::PART_RECORDS;
 use crate::views::account_places::with_removed_accounts;
 use crate::views::context::DisplayContext;
 use crate::views::walk;
@@ -92,7 +93,7 @@ impl PageReader<'_> {
 
     /// Returns the SLUID of the job that has filled the page.
     async fn add_queued(&self, jobs: &[Arc<Job>], rows: &mut PageRows<'_>) -> Result<Option<u64>, Refusal> {
-        for some in jobs.chunks(crate::state::PART_RECORDS) {
+        for some in jobs.chunks(PART_RECORDS) {
             let batch = rows.begin_batch(some.iter().map(|job| &**job))?;
             for job in some {
                 rows.add_queued(job, &batch)?;
@@ -111,7 +112,7 @@ impl PageReader<'_> {
         let preview = Preview::new(self.request, rows.filter(), &context.nodes);
         let mut runs = PastRuns::from_key(self.visibility, self.request, &self.position.key);
         while runs.next_key().is_some() {
-            let found = runs.read(&Disk(self.member), &preview)?;
+            let found = self.read_batch(&mut runs, &preview).await?;
             let batch = rows.begin_past_batch(&found)?;
             for (key, job) in found {
                 rows.add_past(job, &batch)?;
@@ -126,9 +127,23 @@ impl PageReader<'_> {
                 self.position.key = key.to_vec().into();
                 return Ok(false);
             }
-            yield_now().await;
         }
         Ok(true)
+    }
+
+    /// A short period has a few runs in each of many ranges. Their steps are stored side by side, so they are read together.
+    async fn read_batch(&self, runs: &mut PastRuns<'_>, preview: &Preview) -> Result<Vec<(Vec<u8>, Job)>, Refusal> {
+        let mut found = Vec::new();
+        loop {
+            found.extend(runs.read(&Disk(self.member), preview)?);
+            if runs.next_key().is_none() {
+                return Ok(found);
+            }
+            yield_now().await;
+            if found.len() >= PART_RECORDS || self.is_late() {
+                return Ok(found);
+            }
+        }
     }
 
     fn is_late(&self) -> bool {
