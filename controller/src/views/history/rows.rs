@@ -18,9 +18,8 @@ use crate::listing::ListedRow;
 use crate::purge::Disk;
 use crate::request::{Refusal, Visibility, decode_row};
 use crate::views::context::DisplayContext;
-use crate::views::imported::{with_imported, with_imported_step};
+use crate::views::imported::{past_step, with_imported};
 use crate::views::job::info;
-use crate::views::step::with_resources;
 use crate::views::withheld::step_record;
 
 /// A page ends with the run that reaches this size: about 3,000 jobs without their steps. A request costs little beside that.
@@ -180,8 +179,7 @@ impl<'a> PageRows<'a> {
         let shown = amended.as_ref().unwrap_or(&job);
         let Some(mut info) = self.if_taken(with_imported(info(self.context, shown))) else { return Ok(()) };
         let steps = self.steps(&job, batch)?.into_iter();
-        info.steps =
-            steps.map(|step| with_imported_step(with_resources(self.context, shown, step_record(step)))).collect();
+        info.steps = steps.map(|step| past_step(self.context, shown, step_record(step))).collect();
         let attempt = info.row.as_mut().and_then(|row| row.attempts.last_mut());
         if self.request.in_detail
             && let Some((attempt, stored)) = attempt.zip(job.newest_attempt())
