@@ -130,7 +130,7 @@ impl JobUsage {
 impl StepUsage {
     fn of(run: &Run, live: &LiveMeasures<'_>) -> Option<Self> {
         let step = run.step.as_ref()?;
-        let (progress, usage) = (&step.progress, &step.usage);
+        let (progress, usage) = (step.progress(), step.usage());
         let has_ended = progress.state() == StepState::Ended;
         // A node that has failed reports nothing.
         let cpu_us = Some(usage.user_us.saturating_add(usage.system_us)).filter(|us| has_ended && *us != 0);
@@ -150,11 +150,11 @@ impl StepUsage {
             if has_ended { run.energy(step) } else { live_energy.map(|it| it.lacking(!unmeasured.is_empty())) };
         Some(Self {
             id: step.id().to_string(),
-            name: if step.spec.name.is_empty() { step.id().to_string() } else { step.spec.name.clone() },
+            name: if step.spec().name.is_empty() { step.id().to_string() } else { step.spec().name.clone() },
             state: step.state(),
             nodes: hostlist::fold(&step.nodes),
-            cpus: step.cpus,
-            mem_mib: step.mem_mib,
+            cpus: step.info().cpus,
+            mem_mib: step.mem_mib(),
             start_ms: Some(progress.start_ms).filter(|ms| *ms != 0),
             elapsed_s: run.elapsed_s(step),
             exit_code: has_ended.then(|| ExitCode::from_wait_status(progress.wait_status.cast_signed()).to_string()),

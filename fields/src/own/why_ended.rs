@@ -244,15 +244,15 @@ fn cancelled(job: &Job, canceller: Option<&str>) -> String {
 
 /// A script often goes on after a step has failed, and then its own exit code says little.
 fn first_failed_step(job: &Job, steps: &[&RunStep], mentions: &mut Mentions) -> Option<String> {
-    let failed = steps.iter().filter(|step| step.id().is_normal() && step.progress.wait_status != 0);
-    let failed = failed.filter(|step| has_failed_by_itself(&step.progress));
-    let step = failed.min_by_key(|step| step.progress.end_ms)?;
+    let failed = steps.iter().filter(|step| step.id().is_normal() && step.progress().wait_status != 0);
+    let failed = failed.filter(|step| has_failed_by_itself(step.progress()));
+    let step = failed.min_by_key(|step| step.progress().end_ms)?;
     let exit = |status: u32| how_it_ended(ExitCode::from_wait_status(status.cast_signed()));
-    if step.progress.cause() == EndCause::OutOfMemory {
+    if step.progress().cause() == EndCause::OutOfMemory {
         return out_of_memory(job);
     }
-    let Some(task) = step.progress.first_failure.as_deref() else {
-        return Some(format!("Its step {} {}.", step.id(), exit(step.progress.wait_status)));
+    let Some(task) = step.progress().first_failure.as_deref() else {
+        return Some(format!("Its step {} {}.", step.id(), exit(step.progress().wait_status)));
     };
     let place =
         step.nodes.get(task.node as usize).map_or_else(String::new, |node| format!(" on {}", mentions.nodes(node)));

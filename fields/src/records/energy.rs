@@ -15,7 +15,9 @@ impl Job {
 impl Run {
     /// What the job lacks may be missing in the step too.
     pub(crate) fn energy(&self, step: &RunStep) -> Option<Energy> {
-        Some(step.usage.energy?.lacking(step.nodes.len() > 1 && self.job.attempt().is_some_and(Attempt::lacks_energy)))
+        Some(
+            step.usage().energy?.lacking(step.nodes.len() > 1 && self.job.attempt().is_some_and(Attempt::lacks_energy)),
+        )
     }
 }
 

@@ -1,12 +1,12 @@
 //! sacct's lines: a job's run, and each of its steps.
 
 use std::borrow::Cow;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use muster_dialect::hostlist;
 use muster_dialect::state::JobState;
 use muster_dialect::step::StepId;
-use muster_proto::durable::{EndCause, StepProgress, StepSpec, StepState, Usage};
+use muster_proto::durable::{EndCause, StepProgress, StepRecord, StepSpec, StepState, Usage};
 use muster_proto::wire::StepInfo;
 
 use super::job::{Job, has_begun};
@@ -23,16 +23,13 @@ pub struct Run {
     pub(crate) step: Option<RunStep>,
 }
 
-/// A step of a run.
+/// A step of a run. Its record is large, and stays in the job.
 #[derive(Debug, Clone)]
 pub struct RunStep {
-    pub(crate) spec: StepSpec,
-    pub(crate) progress: StepProgress,
-    pub(crate) usage: Usage,
+    job: Arc<Job>,
+    /// Its position among the job's steps.
+    at: usize,
     pub(crate) nodes: Vec<String>,
-    pub(crate) cpus: u32,
-    pub(crate) mem_mib: u64,
-    pub(crate) tres: String,
 }
 
 /// Where a field gets its value for a job and for a step; `None`: it is empty there.
@@ -62,46 +59,65 @@ impl Run {
     /// The lines of a job: its own, then batch, extern and interactive, then the numbered steps. `steps` chooses among
     /// them.
     pub fn lines(job: Job, own: bool, steps: impl Fn(u32) -> bool) -> Vec<Self> {
-        let number = |info: &StepInfo| info.step.as_ref()?.spec.as_ref().map(|spec| spec.step_id);
-        let shown = job.info.steps.iter().filter(|info| number(info).is_some_and(&steps)).cloned();
-        let mut steps: Vec<RunStep> = shown.map(RunStep::new).collect();
-        steps.sort_by_key(RunStep::order);
         let job = Arc::new(job);
+        let number = |at: usize| Some(job.info.steps[at].step.as_ref()?.spec.as_ref()?.step_id);
+        let shown = (0..job.info.steps.len()).filter(|at| number(*at).is_some_and(&steps));
+        let mut steps: Vec<RunStep> = shown.map(|at| RunStep::new(&job, at)).collect();
+        steps.sort_by_key(RunStep::order);
         let own = own.then(|| Self { job: job.clone(), step: None });
         own.into_iter().chain(steps.into_iter().map(|step| Self { job: job.clone(), step: Some(step) })).collect()
     }
 
     /// From its start to its end, or until now, without suspensions; seconds.
     pub(crate) fn elapsed_s(&self, step: &RunStep) -> u64 {
-        between_s(&self.job, step.progress.start_ms + self.suspended_ms(step), step.progress.end_ms)
+        between_s(&self.job, step.progress().start_ms + self.suspended_ms(step), step.progress().end_ms)
     }
 
     pub(crate) fn suspended_ms(&self, step: &RunStep) -> u64 {
-        if step.progress.start_ms == 0 { 0 } else { step.progress.suspended_until(self.job.attempt(), self.job.now_ms) }
+        if step.progress().start_ms == 0 {
+            0
+        } else {
+            step.progress().suspended_until(self.job.attempt(), self.job.now_ms)
+        }
     }
 }
 
 impl RunStep {
-    fn new(info: StepInfo) -> Self {
-        let record = info.step.unwrap_or_default();
-        let progress = record.progress.unwrap_or_default();
-        Self {
-            usage: progress.usage.clone(),
-            spec: record.spec.unwrap_or_default(),
-            progress,
-            nodes: hostlist::parse(&info.nodes).unwrap_or_default(),
-            mem_mib: record.nodes.iter().map(|node| node.mem_mib).sum(),
-            cpus: info.cpus,
-            tres: info.tres,
-        }
+    fn new(job: &Arc<Job>, at: usize) -> Self {
+        Self { job: job.clone(), at, nodes: hostlist::parse(&job.info.steps[at].nodes).unwrap_or_default() }
+    }
+
+    pub(crate) fn info(&self) -> &StepInfo {
+        &self.job.info.steps[self.at]
+    }
+
+    fn record(&self) -> &StepRecord {
+        self.info().step.as_ref().expect("only a step with a spec gets a line")
+    }
+
+    pub(crate) fn spec(&self) -> &StepSpec {
+        self.record().spec.as_ref().expect("only a step with a spec gets a line")
+    }
+
+    pub(crate) fn progress(&self) -> &StepProgress {
+        static NONE: LazyLock<StepProgress> = LazyLock::new(StepProgress::default);
+        self.record().progress.as_ref().unwrap_or_else(|| &NONE)
+    }
+
+    pub(crate) fn usage(&self) -> &Usage {
+        &self.progress().usage
+    }
+
+    pub(crate) fn mem_mib(&self) -> u64 {
+        self.record().nodes.iter().map(|node| node.mem_mib).sum()
     }
 
     pub(crate) fn id(&self) -> StepId {
-        StepId(self.spec.step_id)
+        StepId(self.spec().step_id)
     }
 
     pub(crate) fn measured(&self) -> Measurements<'_> {
-        Measurements { measures: &self.usage.measures, nodes: &self.nodes }
+        Measurements { measures: &self.usage().measures, nodes: &self.nodes }
     }
 
     fn order(&self) -> (bool, u32) {
@@ -114,8 +130,8 @@ impl RunStep {
     }
 
     pub(crate) fn state(&self) -> &'static str {
-        let status = self.progress.wait_status;
-        match (self.progress.state(), self.progress.cause()) {
+        let status = self.progress().wait_status;
+        match (self.progress().state(), self.progress().cause()) {
             (StepState::Pending, _) => "PENDING",
             (StepState::Running | StepState::Completing, _) => "RUNNING",
             (StepState::Ended, EndCause::OutOfMemory) => "OUT_OF_MEMORY",

@@ -118,7 +118,7 @@ pub static HISTORY: LazyLock<Vec<Field<Run>>> = LazyLock::new(|| {
 const OWN: &[Field<Run>] = &[
     both("Account", 10, |j| text(&j.spec.policy.account), |run, _| made(run.job.spec.policy.account.clone()))
         .json("account", Text),
-    both("AllocCPUS", 10, |j| number(j.run_cpus()), |_, s| number(s.cpus)),
+    both("AllocCPUS", 10, |j| number(j.run_cpus()), |_, s| number(s.info().cpus)),
     both(
         "AllocNodes",
         10,
@@ -130,7 +130,7 @@ const OWN: &[Field<Run>] = &[
         "AllocTRES",
         10,
         |j| if has_begun(&j.row) { with_energy(tres(&j.info.tres, j.info.mem_mib), j.energy()) } else { Value::Absent },
-        |_, s| tres(&s.tres, s.mem_mib),
+        |_, s| tres(&s.info().tres, s.mem_mib()),
     )
     .both_json("tres/allocated", Tres),
     both("AssocID", 7, |j| number(j.row.association), |run, _| number(run.job.row.association))
@@ -144,24 +144,24 @@ const OWN: &[Field<Run>] = &[
     step("AveVMSize", 10, |_, s| s.measured().one(Kind::VirtualBytes, Statistic::Mean)),
     none("BlockID", 16).json("block", Text),
     both("Cluster", 10, |j| text(&j.cluster), |run, _| made(run.job.cluster.to_string())).json("cluster", Text),
-    both("ConsumedEnergy", 14, |j| Value::Joules(joules(j.energy())), |_, s| Value::Joules(joules(s.usage.energy)))
+    both("ConsumedEnergy", 14, |j| Value::Joules(joules(j.energy())), |_, s| Value::Joules(joules(s.usage().energy)))
         .step_json("statistics/energy/consumed", Set),
-    both("ConsumedEnergyRaw", 17, |j| number(joules(j.energy())), |_, s| number(joules(s.usage.energy))),
+    both("ConsumedEnergyRaw", 17, |j| number(joules(j.energy())), |_, s| number(joules(s.usage().energy))),
     both("EnergyBasis", 11, |j| basis(j.energy()), |run, s| basis(run.energy(s))).older(),
-    both("CPUTime", 10, |j| seconds(cpu_s(j)), |run, s| seconds(run.elapsed_s(s) * u64::from(s.cpus))),
-    both("CPUTimeRAW", 10, |j| number(cpu_s(j)), |run, s| number(run.elapsed_s(s) * u64::from(s.cpus))),
+    both("CPUTime", 10, |j| seconds(cpu_s(j)), |run, s| seconds(run.elapsed_s(s) * u64::from(s.info().cpus))),
+    both("CPUTimeRAW", 10, |j| number(cpu_s(j)), |run, s| number(run.elapsed_s(s) * u64::from(s.info().cpus))),
     none("DBIndex", 10).left(),
     both("Elapsed", 10, |j| seconds(j.info.run_ms / 1000), |run, s| seconds(run.elapsed_s(s)))
         .both_json("time/elapsed", Number),
     both("ElapsedRaw", 10, |j| number(j.info.run_ms / 1000), |run, s| number(run.elapsed_s(s))),
-    both("Eligible", 19, |j| time(j.eligible_ms()), |_, s| time(s.progress.start_ms))
+    both("Eligible", 19, |j| time(j.eligible_ms()), |_, s| time(s.progress().start_ms))
         .or("Unknown")
         .json("time/eligible", Number),
-    both("End", 19, |j| time(j.row.end_ms), |_, s| time(s.progress.end_ms))
+    both("End", 19, |j| time(j.row.end_ms), |_, s| time(s.progress().end_ms))
         .or("Unknown")
         .json("time/end", Number)
         .step_json("time/end", Set),
-    both("ExitCode", 8, |j| exit_code(j.run_exit_status()), |_, s| exit_code(s.progress.wait_status))
+    both("ExitCode", 8, |j| exit_code(j.run_exit_status()), |_, s| exit_code(s.progress().wait_status))
         .both_json("exit_code", Exit),
     job("FailedNode", 8, failed_node).titled("FailedNo").json("failed_node", Text),
     job("Flags", 19, |j| start_flags(j, START_FLAGS)),
@@ -174,14 +174,14 @@ const OWN: &[Field<Run>] = &[
         "JobName",
         10,
         |j| text(&j.spec.name),
-        |_, s| match s.spec.name.as_str() {
+        |_, s| match s.spec().name.as_str() {
             "" => made(s.id().to_string()),
             name => made(name.to_owned()),
         },
     )
     .json("name", Text)
     .step_json("step/name", Text),
-    step("Layout", 9, |_, s| text(if s.id().is_normal() { layout(&s.spec, s.nodes.len()) } else { "Unknown" }))
+    step("Layout", 9, |_, s| text(if s.id().is_normal() { layout(s.spec(), s.nodes.len()) } else { "Unknown" }))
         .step_json("task/distribution", Text),
     step("MaxDiskRead", 12, |_, s| s.measured().one(Kind::ReadBytes, Statistic::Max)),
     step("MaxDiskReadNode", 15, |_, s| s.measured().one(Kind::ReadBytes, Statistic::MaxNode)),
@@ -201,7 +201,7 @@ const OWN: &[Field<Run>] = &[
     step("MinCPU", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::Min)),
     step("MinCPUNode", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::MinNode)),
     step("MinCPUTask", 10, |_, s| s.measured().one(Kind::CpuMs, Statistic::MinTask)),
-    both("NCPUS", 10, |j| number(j.run_cpus()), |_, s| number(s.cpus)),
+    both("NCPUS", 10, |j| number(j.run_cpus()), |_, s| number(s.info().cpus)),
     both("NNodes", 8, |j| number(j.info.num_nodes), |_, s| number(s.nodes.len())).step_json("nodes/count", Number),
     both(
         "NodeList",
@@ -211,7 +211,7 @@ const OWN: &[Field<Run>] = &[
     )
     .json("nodes", Text)
     .step_json("nodes/range", Text),
-    step("NTasks", 8, |_, s| number(s.spec.ntasks.max(1))).step_json("tasks/count", Number),
+    step("NTasks", 8, |_, s| number(s.spec().ntasks.max(1))).step_json("tasks/count", Number),
     both("OriginalSLUID", 14, |j| made(sluid(j.row.sluid)), |run, _| made(sluid(run.job.row.sluid)))
         .json("original_sluid", Text)
         .since(45),
@@ -226,7 +226,7 @@ const OWN: &[Field<Run>] = &[
     both("ReqCPUFreqGov", 13, |_| text("Unknown"), |_, s| frequency(s)).step_json("CPU/governor", Text),
     both("ReqCPUFreqMax", 13, |_| text("Unknown"), |_, s| frequency(s)),
     both("ReqCPUFreqMin", 13, |_| text("Unknown"), |_, s| frequency(s)),
-    both("ReqCPUS", 8, |j| number(requested(j).cpus), |_, s| number(s.cpus)).json("required/CPUs", Number),
+    both("ReqCPUS", 8, |j| number(requested(j).cpus), |_, s| number(s.info().cpus)).json("required/CPUs", Number),
     job("ReqMem", 10, |j| Value::Mib(requested(j).mem_mib)),
     both("ReqNodes", 8, |j| number(requested(j).nodes), |_, s| number(s.nodes.len())),
     job("ReqReservation", 20, |j| text(&j.spec.policy.reservation)).json("reservation/requested", Text).since(43),
@@ -248,19 +248,19 @@ const OWN: &[Field<Run>] = &[
             0 if j.row.end_ms > 0 => text("None"),
             start_ms => time(start_ms),
         },
-        |_, s| time(s.progress.start_ms),
+        |_, s| time(s.progress().start_ms),
     )
     .or("Unknown")
     .json("time/start", Number)
     .step_json("time/start", Set),
     both("State", 10, Job::run_state, |_, s| text(s.state())).step_json("state", Words),
-    both("Submit", 19, |j| time(j.row.submit_ms), |_, s| time(s.progress.start_ms))
+    both("Submit", 19, |j| time(j.row.submit_ms), |_, s| time(s.progress().start_ms))
         .or("Unknown")
         .json("time/submission", Number),
     both("StdErr", 20, |j| j.file(Stream::Err), |run, s| s.file(run, Stream::Err)).json("stderr", Text),
     both("StdIn", 20, |j| j.file(Stream::In), |run, s| s.file(run, Stream::In)).json("stdin", Text),
     both("StdOut", 20, |j| j.file(Stream::Out), |run, s| s.file(run, Stream::Out)).json("stdout", Text),
-    both("SubmitLine", 20, |j| text(&j.spec.submit_line), |_, s| made(s.spec.submit_line.clone()))
+    both("SubmitLine", 20, |j| text(&j.spec.submit_line), |_, s| made(s.spec().submit_line.clone()))
         .both_json("submit_line", Text)
         .step_since(45),
     both(
@@ -270,7 +270,7 @@ const OWN: &[Field<Run>] = &[
         |run, s| seconds(run.suspended_ms(s) / 1000),
     )
     .both_json("time/suspended", Number),
-    both("SystemCPU", 10, |j| Value::CpuTime(j.usage().system_us), |_, s| Value::CpuTime(s.usage.system_us))
+    both("SystemCPU", 10, |j| Value::CpuTime(j.usage().system_us), |_, s| Value::CpuTime(s.usage().system_us))
         .both_json("time/system", CpuTime),
     job("Timelimit", 10, |j| partition_limit(j).unwrap_or_else(|| limit(j.info.effective_time_limit_s))),
     job("TimelimitRaw", 10, |j| match TimeLimit::from_field(j.info.effective_time_limit_s) {
@@ -285,7 +285,7 @@ const OWN: &[Field<Run>] = &[
             let usage = j.usage();
             Value::CpuTime(usage.user_us + usage.system_us)
         },
-        |_, s| Value::CpuTime(s.usage.user_us + s.usage.system_us),
+        |_, s| Value::CpuTime(s.usage().user_us + s.usage().system_us),
     )
     .both_json("time/total", CpuTime),
     // Slurm's JSON has `TRESUsageIn` under "requested", and `TRESUsageOut` under "consumed".
@@ -296,7 +296,7 @@ const OWN: &[Field<Run>] = &[
     step("TRESUsageInMin", 14, |_, s| s.measured().list(IN, Statistic::Min)).step_json("tres/requested/min", Tres),
     step("TRESUsageInMinNode", 18, |_, s| s.measured().list(IN, Statistic::MinNode)),
     step("TRESUsageInMinTask", 18, |_, s| s.measured().list(IN, Statistic::MinTask)),
-    step("TRESUsageInTot", 14, |_, s| with_energy(s.measured().list(IN, Statistic::Total), s.usage.energy))
+    step("TRESUsageInTot", 14, |_, s| with_energy(s.measured().list(IN, Statistic::Total), s.usage().energy))
         .step_json("tres/requested/total", Tres),
     step("TRESUsageOutAve", 15, |_, s| s.measured().list(OUT, Statistic::Mean))
         .step_json("tres/consumed/average", Tres),
@@ -307,7 +307,7 @@ const OWN: &[Field<Run>] = &[
     step("TRESUsageOutMinNode", 19, |_, s| s.measured().list(OUT, Statistic::MinNode)),
     step("TRESUsageOutMinTask", 19, |_, s| s.measured().list(OUT, Statistic::MinTask)),
     step("TRESUsageOutTot", 15, |_, s| s.measured().list(OUT, Statistic::Total)).step_json("tres/consumed/total", Tres),
-    both("UserCPU", 10, |j| Value::CpuTime(j.usage().user_us), |_, s| Value::CpuTime(s.usage.user_us))
+    both("UserCPU", 10, |j| Value::CpuTime(j.usage().user_us), |_, s| Value::CpuTime(s.usage().user_us))
         .both_json("time/user", CpuTime),
     none("WCKeyID", 10),
 ];
@@ -347,7 +347,7 @@ fn partition_limit(job: &Job) -> Option<Value<'static>> {
 
 /// `--cpu-freq` as it was given.
 fn frequency(step: &RunStep) -> Value<'static> {
-    match step.spec.exec.task_options.as_ref().map_or("", |it| &it.cpu_frequency) {
+    match step.spec().exec.task_options.as_ref().map_or("", |it| &it.cpu_frequency) {
         "" => text(if step.id().is_normal() { "Unknown" } else { "0" }),
         given => made(given.to_owned()),
     }

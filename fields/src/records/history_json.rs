@@ -58,13 +58,13 @@ pub(crate) const FIELDS: &[Field<Run>] = &[
     step("kill_request_user", Text, |_, _| Value::Absent),
     step("nodes/list", Hosts, |_, s| s.node_list()),
     step("pid", Text, |_, _| Value::Absent).step_until(44),
-    step("step/stderr", Text, |_, s| made(given(&s.spec, Stream::Err).to_owned())).step_since(43),
+    step("step/stderr", Text, |_, s| made(given(s.spec(), Stream::Err).to_owned())).step_since(43),
     step("step/stderr_expanded", Text, |run, s| s.expanded_file(run, Stream::Err)).step_since(43),
-    step("step/stdin", Text, |_, s| made(given(&s.spec, Stream::In).to_owned())).step_since(43),
+    step("step/stdin", Text, |_, s| made(given(s.spec(), Stream::In).to_owned())).step_since(43),
     step("step/stdin_expanded", Text, |run, s| s.expanded_file(run, Stream::In)).step_since(43),
-    step("step/stdout", Text, |_, s| made(given(&s.spec, Stream::Out).to_owned())).step_since(43),
+    step("step/stdout", Text, |_, s| made(given(s.spec(), Stream::Out).to_owned())).step_since(43),
     step("step/stdout_expanded", Text, |run, s| s.expanded_file(run, Stream::Out)).step_since(43),
-    step("time/limit", Optional, |_, s| limit(s.spec.time_limit_s.unwrap_or(UNLIMITED_S))).step_since(43),
+    step("time/limit", Optional, |_, s| limit(s.spec().time_limit_s.unwrap_or(UNLIMITED_S))).step_since(43),
 ];
 
 /// The name, if it is the job's user or root; else the uid.

@@ -45,12 +45,12 @@ impl RunStep {
         if run.job.expands_patterns {
             self.expanded_file(run, stream)
         } else {
-            absolute(&self.spec, given(&self.spec, stream).to_owned())
+            absolute(self.spec(), given(self.spec(), stream).to_owned())
         }
     }
 
     pub(super) fn expanded_file(&self, run: &Run, stream: Stream) -> Value<'static> {
-        expanded(&self.spec, stream, &run.job.for_patterns(), &self.nodes)
+        expanded(self.spec(), stream, &run.job.for_patterns(), &self.nodes)
     }
 }
 
