@@ -76,9 +76,10 @@ pub(in crate::conf) fn consequence(key: &str, word: Option<&str>) -> Option<Cons
     find(has_word).or_else(|| find(|name| words_of(name) == Some("*")))
 }
 
-/// The words of this key that the rows name.
+/// The words of this key that the rows name. Each command asks for them, so only the rows that have the key are split.
 pub(super) fn words_of(key: &str) -> impl Iterator<Item = &'static str> {
-    let pairs = ROWS.iter().flat_map(|(names, _)| names.split(' ')).filter_map(|name| name.split_once('='));
+    let rows = ROWS.iter().filter(move |(names, _)| names.contains(key));
+    let pairs = rows.flat_map(|(names, _)| names.split(' ')).filter_map(|name| name.split_once('='));
     pairs.filter(move |(own, _)| *own == key).flat_map(|(_, words)| words.split(','))
 }
 
