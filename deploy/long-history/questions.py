@@ -2,7 +2,7 @@
 import os
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from jobs import DAY_S, History
@@ -11,8 +11,10 @@ from sites import Site
 
 ALL_DAYS = 1900
 # A question that takes less than this gets more tries, because one late wake-up can double its time.
-SHORT_S = 0.1
+SHORT_S = 1
 SHORT_TRIES = 12
+# A controller may reuse an answer for a moment.
+PAUSE_S = 1
 
 
 @dataclass
@@ -51,23 +53,35 @@ def questions(history: History) -> Iterator[tuple[str, str]]:
     yield "five years", f"-aX {five_years}"
 
 
-def ask_all(site: Site, history: History) -> dict[str, Cost]:
-    """Each question gets the best time and the highest memory of its tries."""
+def ask_all(sites: list[Site], history: History) -> dict[str, list[Cost]]:
+    """The sites take turns, because the speed of a virtual machine changes from minute to minute."""
     costs = {}
     for name, options in questions(history):
         with progress(f"asking: {name}"):
-            tries = [ask(site, options)]
-            while len(tries) < (SHORT_TRIES if tries[-1].seconds < SHORT_S else 2):
-                # A controller may reuse an answer for a moment.
-                time.sleep(2)
-                tries.append(ask(site, options))
-        costs[name] = Cost(
-            lines=tries[0].lines if all(it.lines == tries[0].lines for it in tries) else None,
-            seconds=min(it.seconds for it in tries),
-            command_mb=max(it.command_mb for it in tries),
-            server_mb=max(it.server_mb for it in tries),
-        )
+            rounds = [ask_each(sites, options)]
+            is_short = all(it.seconds < SHORT_S for it in rounds[0])
+            while len(rounds) < (SHORT_TRIES if is_short else 2):
+                rounds.append(ask_each(sites, options))
+        costs[name] = [best_of(tries) for tries in zip(*rounds)]
     return costs
+
+
+def ask_each(sites: list[Site], options: str) -> list[Cost]:
+    costs = []
+    for site in sites:
+        time.sleep(PAUSE_S)
+        costs.append(ask(site, options))
+    return costs
+
+
+def best_of(tries: Sequence[Cost]) -> Cost:
+    """The best time and the highest memory."""
+    return Cost(
+        lines=tries[0].lines if all(it.lines == tries[0].lines for it in tries) else None,
+        seconds=min(it.seconds for it in tries),
+        command_mb=max(it.command_mb for it in tries),
+        server_mb=max(it.server_mb for it in tries),
+    )
 
 
 def ask(site: Site, options: str) -> Cost:
