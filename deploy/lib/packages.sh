@@ -7,8 +7,6 @@
 # `libclang` stands for the version that the system offers.
 PACKAGES_BUILD=(gcc g++ libc6-dev librocksdb-dev libclang)
 PACKAGES_RUN=(munge libmunge2 libhwloc15)
-# deploy/web.
-PACKAGES_WEB=(nodejs npm)
 # deploy/test reads the list of test programs from JSON.
 PACKAGES_TEST=(jq)
 # Its scenarios make networks, cut them, look at processes, read pages, and sign tokens.
@@ -113,6 +111,15 @@ need_promtool() {
 
 need_cargo() {
   command -v cargo >/dev/null && return 0
-  echo "cargo is not on PATH: install Rust 1.95 or newer, then run this again." >&2
+  echo "cargo is not on PATH: install Rust 1.100 or newer, then run this again." >&2
+  exit 1
+}
+
+# Debian's own Node.js is older.
+need_node() {
+  local version
+  version=$(node --version 2>/dev/null) || version=none
+  [[ $version =~ ^v([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 26 ] && command -v npm >/dev/null && return 0
+  echo "The web page needs Node.js 26 or newer with npm, and PATH has $version. Install it, then run this again." >&2
   exit 1
 }

@@ -30,13 +30,12 @@ lack_of() {
     libmunge2) folder_of_library libmunge.so.2 >/dev/null || echo "the library libmunge.so.2" ;;
     libhwloc15) folder_of_library libhwloc.so.15 >/dev/null || echo "the library libhwloc.so.15" ;;
     munge) lack_of_program munged ;;
-    nodejs) lack_of_program node ;;
     iproute2) lack_of_program ip ;;
     nftables) lack_of_program nft ;;
     procps) lack_of_program ps ;;
     openipmi) lack_of_program ipmi_sim ;;
     fence-agents) lack_of_program fence_ipmilan ;;
-    npm | jq | curl | openssl | ipmitool | debootstrap) lack_of_program "$1" ;;
+    jq | curl | openssl | ipmitool | debootstrap) lack_of_program "$1" ;;
   esac
 }
 

@@ -31,7 +31,7 @@ impl Shebang {
         let line = text.strip_prefix("#!")?.lines().next()?.trim();
         let (interpreter, rest) = line.split_once([' ', '\t']).unwrap_or((line, ""));
         let argument = Some(rest.trim().to_owned()).filter(|rest| !rest.is_empty());
-        Some(Self { interpreter: interpreter.to_owned(), argument }).filter(|_| !interpreter.is_empty())
+        (!interpreter.is_empty()).then(|| Self { interpreter: interpreter.to_owned(), argument })
     }
 
     /// The words that stand before the path of the script when it runs.

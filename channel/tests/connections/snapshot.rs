@@ -32,7 +32,7 @@ impl Controller for Door {
 
     async fn save_snapshot(&self, _: Request<Signed>) -> Result<Response<Self::SaveSnapshotStream>, Status> {
         let one_less = |left: usize| left.checked_sub(1);
-        if self.unready.fetch_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok() {
+        if self.unready.try_update(Ordering::SeqCst, Ordering::SeqCst, one_less).is_ok() {
             return Err(Status::unavailable("an election"));
         }
         let pieces = tokio_stream::iter(self.pieces.clone()).then(|piece| async {

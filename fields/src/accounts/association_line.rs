@@ -19,7 +19,7 @@ pub(super) fn shown(directory: &Directory, member: &Member, conditions: &Conditi
         None => Default::default(),
     };
     let above = if row.user.is_empty() { &row.parent } else { &row.account };
-    let parent = Some(above).filter(|_| row.user.is_empty() && !conditions.has(Key::WithoutParentInfo));
+    let parent = (row.user.is_empty() && !conditions.has(Key::WithoutParentInfo)).then_some(above);
     let parent_id = directory.own(above).filter(|_| !conditions.has(Key::WithoutParentInfo));
     AssociationLine {
         qos,

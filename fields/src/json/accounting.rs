@@ -190,7 +190,7 @@ fn share(share: &Share, parent: &str, tracked: &[String]) -> Json {
         "type": [kind],
         "parent": parent,
         "partition": info.partition,
-        "shares": optional(Some(info.shares).filter(|_| info.depth != 0)),
+        "shares": optional((info.depth != 0).then_some(info.shares)),
         "shares_normalized": fraction(info.norm_shares),
         "usage": info.raw_usage,
         "usage_normalized": fraction(info.norm_usage),

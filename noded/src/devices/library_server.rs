@@ -21,7 +21,6 @@ use super::rsmi::Rsmi;
 pub(super) const SHUTDOWN_MAX: Duration = Duration::from_secs(2);
 
 /// Answers the requests on standard input, which is a socket, until the daemon closes it.
-#[must_use]
 pub fn serve_gpu_libraries() -> ExitCode {
     match serve() {
         Ok(()) => ExitCode::SUCCESS,

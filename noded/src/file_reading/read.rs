@@ -21,7 +21,6 @@ use crate::job_user::JobUser;
 const PART_BYTES_MAX: u32 = 256 * 1_024;
 
 /// Runs the process.
-#[must_use]
 pub fn read_as_user() -> ExitCode {
     let part = read().unwrap_or_else(|error| match error.raw_os_error() {
         Some(number) => not_read(Errno::from_raw(number).desc()),

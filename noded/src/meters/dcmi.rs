@@ -38,6 +38,6 @@ fn watts(answer: &[u8]) -> Option<u16> {
 /// Each sensor has two bytes: degrees with the sign in the highest bit, and its number.
 fn warmest_inlet(answer: &[u8]) -> Option<i32> {
     let [DCMI, _, count, sensors @ ..] = answer else { return None };
-    let degrees = |sensor: &[u8]| i32::from(sensor[0] & 0x7f) * if sensor[0] < 0x80 { 1 } else { -1 };
-    sensors.chunks_exact(2).take((*count).into()).map(degrees).max()
+    let degrees = |sensor: &[u8; 2]| i32::from(sensor[0] & 0x7f) * if sensor[0] < 0x80 { 1 } else { -1 };
+    sensors.as_chunks().0.iter().take((*count).into()).map(degrees).max()
 }

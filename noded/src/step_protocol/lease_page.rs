@@ -106,7 +106,7 @@ impl LeasePage {
     /// Decides that the step is killed, unless it was frozen at this end of the lease. Returns whether it is killed.
     pub(crate) fn condemn(&self, until_ms: u64) -> bool {
         let unless_frozen = |frozen_at_ms| if frozen_at_ms < until_ms { Some(MUST_DIE) } else { None };
-        let _ = self.words().frozen_at_ms.fetch_update(SeqCst, SeqCst, unless_frozen);
+        let _ = self.words().frozen_at_ms.try_update(SeqCst, SeqCst, unless_frozen);
         self.is_condemned()
     }
 

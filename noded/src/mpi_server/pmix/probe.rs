@@ -29,7 +29,6 @@ pub fn pmix_probe(mpi_default: &str) -> Option<Thing> {
 }
 
 /// `muster-noded load-pmix`: prints why the library cannot be used.
-#[must_use]
 pub fn load_pmix() -> ExitCode {
     let Err(why) = Library::load() else { return ExitCode::SUCCESS };
     println!("{why}");

@@ -1,6 +1,5 @@
 //! Replaces this process by the user's program, or says why that is impossible.
 
-use std::convert::Infallible;
 use std::ffi::CString;
 use std::fs::File;
 use std::io::{self, Read};
@@ -38,7 +37,7 @@ pub(super) fn execute(argv: &[String], env: &Environment, virtual_limit_bytes: u
     };
     // Not earlier: this copy of the supervisor may be larger than the limit, and could allocate nothing more.
     lower_limit(Resource::RLIMIT_AS, virtual_limit_bytes);
-    let execute = || -> io::Result<Infallible> { Ok(execve(&path_c, &arguments, &variables)?) };
+    let execute = || execve(&path_c, &arguments, &variables).map_err(io::Error::from);
     let Err(failure) = shortage::retry_blocking(shortage::EXEC_WAIT_MAX, execute);
     let errno = failure.raw_os_error().map_or(Errno::UnknownErrno, Errno::from_raw);
     let interpreter = shebang(&path).filter(|_| errno == Errno::ENOENT).map(|line| line.interpreter);
