@@ -28,7 +28,7 @@ interface ChartProps {
 /** The legend has the values under the pointer, or the last ones. */
 export function Chart({ times, series, height = 150, isCount = false }: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
-  const plot = useRef<uPlot>();
+  const plot = useRef<uPlot>(undefined);
   const width = useWidth(box);
   const [pointed, setPointed] = useState<number | null>();
   const data: uPlot.AlignedData = [times, ...series.map((it) => it.values)];

@@ -147,7 +147,7 @@ export function Gauge({ part, whole, format, missing = "Not measured", children,
 }
 
 /** The width of an element in CSS pixels. It is 0 until the first layout. */
-export function useWidth(element: RefObject<HTMLElement>) {
+export function useWidth(element: RefObject<HTMLElement | null>) {
   const [width, setWidth] = useState(0);
   useLayoutEffect(() => {
     const observer = new ResizeObserver(([entry]) =>

@@ -55,7 +55,7 @@ export function OutputTools({ file, showFrom }: { file: OutputFile; showFrom: (o
 /** Work ends when other work begins, or when the view is left. */
 function useWork() {
   const [progress, setProgress] = useState<Progress>({});
-  const current = useRef<AsyncIterable<Progress>>();
+  const current = useRef<AsyncIterable<Progress>>(undefined);
   const stop = () => {
     current.current = undefined;
     setProgress((last) => ({ ...last, isBusy: false }));

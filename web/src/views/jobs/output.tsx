@@ -105,7 +105,7 @@ function Text({ file, isActive, start, showFrom }: TextProps) {
 function useOutput(file: OutputFile, isActive: boolean, start?: number) {
   const [state, setState] = useState<{ shown?: Part; failure?: unknown }>({});
   const [remark, setRemark] = useState<string | null>();
-  const shown = useRef<Part>();
+  const shown = useRef<Part>(undefined);
   const update = (next: () => Promise<Part>) =>
     next().then(
       (part) => setState({ shown: (shown.current = part) }),
