@@ -2,8 +2,9 @@
 
 use std::sync::{Arc, Mutex};
 
-use rand::rngs::{OsRng, StdRng};
-use rand::{RngCore, SeedableRng, TryRngCore};
+use rand::rand_core::UnwrapErr;
+use rand::rngs::{StdRng, SysRng};
+use rand::{Rng, SeedableRng};
 
 use crate::network::{Net, Tcp};
 use crate::peers::identity::ExpectedPeer;
@@ -16,12 +17,12 @@ pub type FreeMemory = Arc<dyn Fn() -> Option<u64> + Send + Sync>;
 
 /// A source of random bytes: the kernel, or a generator with a seed.
 #[derive(Clone)]
-pub struct Random(Arc<Mutex<dyn RngCore + Send>>);
+pub struct Random(Arc<Mutex<dyn Rng + Send>>);
 
 impl Random {
     /// The kernel's, which is asked each time: a command needs only 16 bytes, less than a generator costs.
     pub fn from_os() -> Self {
-        Self(Arc::new(Mutex::new(OsRng.unwrap_err())))
+        Self(Arc::new(Mutex::new(UnwrapErr(SysRng))))
     }
 
     /// The same bytes for the same seed.

@@ -52,7 +52,7 @@ async fn run(jobs: u64) -> Result<()> {
     while replica.state().read().is_ok_and(|cluster| cluster.meta().usage_ms == 0) {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
-    let first = date(2025, 1, 1).to_zoned(TimeZone::system())?.timestamp();
+    let first = date(2025, 1, 1).to_zoned_datetime(TimeZone::system())?.timestamp();
     let (rows, cpu_s) = fill(&replica, first, jobs)?;
     println!("{jobs} jobs of {USERS} users in {ACCOUNTS} accounts: {rows} rows of roll-ups");
     for (name, from, to, by_size) in MEASURES {
@@ -89,7 +89,7 @@ fn fill(replica: &Replica, first: Timestamp, jobs: u64) -> Result<(usize, Vec<u6
 /// The hour with this number, its day and its month.
 fn periods(first: Timestamp, hour: u64) -> Result<[Period; 3]> {
     let at = first + i64::try_from(hour)?.hours();
-    let day = at.to_zoned(TimeZone::system()).date();
+    let day = at.to_zoned_datetime(TimeZone::system()).date();
     Ok([
         Period { span: Span::Hour, start: at.as_second().try_into()? },
         Period { span: Span::Day, start: date(1970, 1, 1).until(day)?.get_days().try_into()? },

@@ -28,7 +28,8 @@ pub enum FromWorker {
 
 /// A message after its length in four bytes, most significant first.
 pub fn frame(message: &impl Serialize) -> io::Result<Vec<u8>> {
-    let mut bytes = postcard::to_extend(message, vec![0; 4]).map_err(invalid)?;
+    let mut bytes = vec![0; 4];
+    postcard::to_extend(message, &mut bytes).map_err(invalid)?;
     let length = u32::try_from(bytes.len() - 4).map_err(invalid)?;
     bytes[..4].copy_from_slice(&length.to_be_bytes());
     Ok(bytes)

@@ -1,7 +1,7 @@
 //! Random numbers. All of them follow from the seed of the run.
 
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 /// A seed for `what`, independent of the run's other ones: FNV-1a, which never changes, and a final mix.
 pub(crate) fn mixed(seed: u64, what: &str) -> u64 {

@@ -7,6 +7,7 @@ mod token_files;
 mod token_headers;
 mod token_identity;
 mod token_keys;
+mod token_signatures;
 mod web_tokens;
 
 pub(crate) use administrators::Administrators;

@@ -13,6 +13,7 @@ use serde_json::{Value as Json, json};
 use super::checked_tokens::{CheckedTokens, SignedClaims};
 use super::token_identity::identity_in;
 use super::token_keys::TokenKeys;
+use super::token_signatures::install_signatures;
 
 /// Longest token. Identity providers put the user's groups into theirs.
 const TOKEN_BYTES_MAX: usize = 16 * 1024;
@@ -85,7 +86,8 @@ impl TokenRules {
     }
 
     fn sign(&self, claims: &Json) -> Option<String> {
-        let key = EncodingKey::from_secret(self.keys.secret.as_ref()?);
+        install_signatures();
+        let key = EncodingKey::from_secret(self.keys.secret.as_ref()?).ok()?;
         jsonwebtoken::encode(&Header::new(Algorithm::HS256), claims, &key).ok()
     }
 
@@ -141,9 +143,10 @@ impl TokenRules {
 
     /// Each algorithm has its own keys, so a public key is never used as a secret.
     fn check_signature(&self, token: &str) -> Result<SignedClaims, &'static str> {
+        install_signatures();
         let header = jsonwebtoken::decode_header(token).map_err(|_| "this is no signed token")?;
         let key = match header.alg {
-            Algorithm::HS256 => self.keys.secret.as_deref().map(DecodingKey::from_secret),
+            Algorithm::HS256 => self.keys.secret.as_deref().and_then(|secret| DecodingKey::from_secret(secret).ok()),
             Algorithm::RS256 => header.kid.and_then(|id| self.keys.public.get(&id).cloned()),
             _ => return Err("the token's algorithm is neither HS256 nor RS256"),
         };
@@ -192,6 +195,8 @@ fn check_times(claims: &Json, now_s: f64) -> Result<(), &'static str> {
 
 #[cfg(test)]
 mod tests {
+    use ring::hmac;
+
     use super::*;
 
     const SECRET: &[u8] = &[7; 32];
@@ -205,8 +210,12 @@ mod tests {
         }
     }
 
+    /// The signature is that of HS256, whatever the header says.
     fn signed(algorithm: Algorithm, secret: &[u8], claims: &Json) -> String {
-        jsonwebtoken::encode(&Header::new(algorithm), claims, &EncodingKey::from_secret(secret)).unwrap()
+        let parts = [json!({ "alg": algorithm }), claims.clone()];
+        let message = parts.map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+        let signature = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), message.as_bytes());
+        format!("{message}.{}", BASE64_URL_SAFE_NO_PAD.encode(signature))
     }
 
     #[test]

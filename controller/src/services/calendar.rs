@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::civil::{Date, date};
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, ToSpan, Zoned};
+use jiff::{Timestamp, ToSpan, ZonedDateTime};
 use muster_dialect::conf::PurgeAge;
 use muster_dialect::cron::Schedule;
 use muster_model::accounting::{Period, Span};
@@ -23,7 +23,7 @@ pub(crate) fn utc_offsets_s(from_s: u64, to_s: u64) -> BTreeMap<u64, i32> {
 
 /// Records that ended before this time are purged: so long before the beginning of this hour, day or month.
 pub(crate) fn purge_limit_s(age: PurgeAge, now_s: u64, zone: &TimeZone) -> u64 {
-    let now = timestamp(now_s).to_zoned(zone.clone());
+    let now = timestamp(now_s).to_zoned_datetime(zone.clone());
     let before = |day: Date, span: jiff::Span| day.checked_sub(span).map_or(0, |day| midnight(day, zone));
     match age {
         PurgeAge::Hours(hours) => now_s.saturating_sub(in_hour_s(&now) + u64::from(hours) * 3_600),
@@ -34,13 +34,13 @@ pub(crate) fn purge_limit_s(age: PurgeAge, now_s: u64, zone: &TimeZone) -> u64 {
 
 /// The hour, the day and the month that begin at `at_s` or have it.
 pub(crate) fn first_periods(at_s: u64, zone: &TimeZone) -> [(Span, u64); 3] {
-    let day = timestamp(at_s).to_zoned(zone.clone()).date();
+    let day = timestamp(at_s).to_zoned_datetime(zone.clone()).date();
     [(Span::Hour, at_s), (Span::Day, day_number(day)), (Span::Month, month(day))]
 }
 
 /// The beginning of the hour or day that has `at_s`, and those of the following ones.
 pub(crate) fn period_starts(at_s: u64, are_days: bool, zone: &TimeZone) -> impl Iterator<Item = u64> {
-    let at = timestamp(at_s).to_zoned(zone.clone());
+    let at = timestamp(at_s).to_zoned_datetime(zone.clone());
     let hour_s = at_s.saturating_sub(in_hour_s(&at));
     (0..)
         .zip(at.date().series(1.day()))
@@ -57,7 +57,7 @@ pub(crate) fn next_cron_ms(schedule: &str, now_ms: u64) -> Option<u64> {
 /// The longest periods that together are the time from `start_s` to `end_s`: each pair is the first one, and the one
 /// after the last. Only hours are known of `open_day` and later, a day since 1970.
 pub(crate) fn spans(start_s: u64, end_s: u64, open_day: u64, zone: &TimeZone) -> Vec<(Period, Period)> {
-    let day_of = |at_s: u64| timestamp(at_s).to_zoned(zone.clone()).date();
+    let day_of = |at_s: u64| timestamp(at_s).to_zoned_datetime(zone.clone()).date();
     let first = day_of(start_s);
     let first = if midnight(first, zone) < start_s { next_day(first) } else { first };
     let end = day_of(end_s).min(EPOCH.saturating_add(i64::try_from(open_day).unwrap_or(i64::MAX).days()));
@@ -90,12 +90,12 @@ fn timestamp(at_s: u64) -> Timestamp {
     i64::try_from(at_s).ok().and_then(|at_s| Timestamp::from_second(at_s).ok()).unwrap_or(Timestamp::MAX)
 }
 
-fn in_hour_s(at: &Zoned) -> u64 {
+fn in_hour_s(at: &ZonedDateTime) -> u64 {
     u64::from(at.minute().unsigned_abs()) * 60 + u64::from(at.second().unsigned_abs())
 }
 
 fn midnight(day: Date, zone: &TimeZone) -> u64 {
-    let midnight = day.to_zoned(zone.clone()).map_or(i64::MAX, |midnight| midnight.timestamp().as_second());
+    let midnight = day.to_zoned_datetime(zone.clone()).map_or(i64::MAX, |midnight| midnight.timestamp().as_second());
     u64::try_from(midnight).unwrap_or(0)
 }
 

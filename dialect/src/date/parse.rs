@@ -345,5 +345,5 @@ fn overflowing(year: i16, month: i8, day: i8) -> Option<Date> {
 
 /// End of [`YEAR_MAX`], so that a zone cannot push a date out of range.
 fn latest() -> EpochSeconds {
-    date(YEAR_MAX, 12, 31).at(0, 0, 0, 0).to_zoned(TimeZone::UTC).map_or(0, |z| z.timestamp().as_second())
+    date(YEAR_MAX, 12, 31).at(0, 0, 0, 0).to_zoned_datetime(TimeZone::UTC).map_or(0, |z| z.timestamp().as_second())
 }

@@ -2,15 +2,15 @@
 
 use jiff::fmt::temporal::DateTimePrinter;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, Zoned};
+use jiff::{Timestamp, ZonedDateTime};
 
 use super::EpochSeconds;
 
 /// Longest text that a strftime format may give, in bytes.
 const STRFTIME_BYTES_MAX: usize = 255;
 
-fn local(seconds: EpochSeconds, zone: &TimeZone) -> Zoned {
-    clamped(seconds).to_zoned(zone.clone())
+fn local(seconds: EpochSeconds, zone: &TimeZone) -> ZonedDateTime {
+    clamped(seconds).to_zoned_datetime(zone.clone())
 }
 
 fn clamped(seconds: EpochSeconds) -> Timestamp {

@@ -2,7 +2,7 @@
 
 use jiff::civil::Weekday;
 use jiff::tz::TimeZone;
-use jiff::{Timestamp, ToSpan, Zoned};
+use jiff::{Timestamp, ToSpan, ZonedDateTime};
 
 use super::EpochSeconds;
 
@@ -25,13 +25,13 @@ pub fn next(start: EpochSeconds, after: EpochSeconds, repetition: Repetition, zo
     if repetition == Repetition::Hourly {
         return start.checked_add((late / 3_600 + 1).checked_mul(3_600)?);
     }
-    let first = Timestamp::from_second(start).ok()?.to_zoned(zone.clone());
+    let first = Timestamp::from_second(start).ok()?.to_zoned_datetime(zone.clone());
     let step = if repetition == Repetition::Weekly { 7 } else { 1 };
     // One step less than have certainly passed: days with a change of the clock are shorter or longer.
     let mut days = (late / 86_400 / step - 1).max(0) * step;
     loop {
         days += step;
-        let next: Zoned = first.checked_add(days.days()).ok()?;
+        let next: ZonedDateTime = first.checked_add(days.days()).ok()?;
         let at = next.timestamp().as_second();
         if at > after && at > start && is_one(&next, repetition) {
             return Some(at);
@@ -39,7 +39,7 @@ pub fn next(start: EpochSeconds, after: EpochSeconds, repetition: Repetition, zo
     }
 }
 
-fn is_one(date: &Zoned, repetition: Repetition) -> bool {
+fn is_one(date: &ZonedDateTime, repetition: Repetition) -> bool {
     let is_weekend = matches!(date.weekday(), Weekday::Saturday | Weekday::Sunday);
     match repetition {
         Repetition::Hourly | Repetition::Daily | Repetition::Weekly => true,

@@ -51,7 +51,7 @@ impl JsonForm {
                     (_, Amount::Infinite) => "UNLIMITED".to_owned(),
                     (Self::Time, Amount::Number(seconds)) => {
                         let time = Timestamp::from_second(seconds).map_err(|_| member.unconvertible("a time"))?;
-                        time.to_zoned(TimeZone::UTC).strftime("%Y-%m-%dT%H:%M:%S").to_string()
+                        time.to_zoned_datetime(TimeZone::UTC).strftime("%Y-%m-%dT%H:%M:%S").to_string()
                     }
                     (_, Amount::Number(number)) => number.to_string(),
                 }

@@ -6,7 +6,7 @@ use muster_model::cluster::dispatch::{self, NodeOrder};
 use muster_model::cluster::{Cluster, Job, Node, Table, history_version};
 use muster_model::sched::{Limits, Standing};
 use muster_proto::durable::{BlobRef, CommitPlan, StoredRow};
-use rand::Rng;
+use rand::RngExt;
 use rand::rngs::StdRng;
 use rand::seq::IteratorRandom;
 

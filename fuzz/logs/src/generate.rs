@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use muster_model::cluster::Outcome;
 use muster_proto::durable::{Batch, Command};
 use rand::rngs::StdRng;
-use rand::{Rng, SeedableRng};
+use rand::{RngExt, SeedableRng};
 
 use crate::facts::Facts;
 use crate::grammar::{Expansion, Grammar};

@@ -67,7 +67,7 @@ async fn feed(first: BroadcastChunk, mut up: Streaming<BroadcastChunk>, data: mp
 /// `None`: it is too large, or no LZ4 block.
 fn content(chunk: &BroadcastChunk) -> Option<bytes::Bytes> {
     let content = match chunk.compressed {
-        true => lz4_flex::decompress(&chunk.data, CHUNK_BYTES_MAX).ok()?.into(),
+        true => lz4_flex::block::decompress(&chunk.data, CHUNK_BYTES_MAX).ok()?.into(),
         false => chunk.data.clone(),
     };
     (content.len() <= CHUNK_BYTES_MAX).then_some(content)
@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn a_compressed_chunk_cannot_grow_beyond_the_limit() {
         let length = |bytes: usize| {
-            let data = lz4_flex::compress(&vec![0; bytes]).into();
+            let data = lz4_flex::block::compress(&vec![0; bytes]).into();
             content(&BroadcastChunk { data, compressed: true, ..BroadcastChunk::default() }).map(|it| it.len())
         };
         assert_eq!([CHUNK_BYTES_MAX, CHUNK_BYTES_MAX + 1].map(length), [Some(CHUNK_BYTES_MAX), None]);

@@ -9,7 +9,7 @@ use std::io;
 use std::time::Duration;
 
 use openraft::{AsyncRuntime, OptionalSend, TokioRuntime};
-use rand_core::TryRng;
+use rand::TryRng;
 
 use crate::splitmix64;
 

@@ -39,7 +39,7 @@ fn run(arguments: &Arguments<'_>) -> u8 {
 
 pub(super) fn local_time(at_ms: u64) -> String {
     let at = jiff::Timestamp::from_millisecond(at_ms.cast_signed()).unwrap_or_default();
-    at.to_zoned(time_zone()).strftime("%Y-%m-%dT%H:%M:%S").to_string()
+    at.to_zoned_datetime(time_zone()).strftime("%Y-%m-%dT%H:%M:%S").to_string()
 }
 
 fn table(list: &NodeList) -> String {

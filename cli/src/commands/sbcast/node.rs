@@ -83,7 +83,8 @@ fn read(request: &BroadcastRequest, signed: Signed, pieces: &mpsc::Sender<Broadc
         let mut data = Vec::new();
         file.by_ref().take(piece_bytes as u64).read_to_end(&mut data)?;
         let last = data.len() < piece_bytes;
-        let smaller = request.compress.then(|| lz4_flex::compress(&data)).filter(|block| block.len() < data.len());
+        let smaller =
+            request.compress.then(|| lz4_flex::block::compress(&data)).filter(|block| block.len() < data.len());
         let (compressed, data) = (smaller.is_some(), smaller.unwrap_or(data).into());
         let piece = BroadcastChunk { start: start.take(), data, last, compressed };
         if pieces.blocking_send(piece).is_err() || last {

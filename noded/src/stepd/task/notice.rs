@@ -47,7 +47,7 @@ pub(crate) fn print(line: &str) {
 
 pub(crate) fn local_time(now_ms: u64) -> String {
     let now = jiff::Timestamp::from_millisecond(i64::try_from(now_ms).unwrap_or(0)).unwrap_or_default();
-    now.to_zoned(muster_channel::time_zone()).strftime("%Y-%m-%dT%H:%M:%S").to_string()
+    now.to_zoned_datetime(muster_channel::time_zone()).strftime("%Y-%m-%dT%H:%M:%S").to_string()
 }
 
 /// The working directory cannot be entered.

@@ -91,7 +91,7 @@ fn without_start(line: &str) -> &str {
 }
 
 fn time_until(local_time: &str) -> Option<Duration> {
-    let at = local_time.parse::<DateTime>().ok()?.to_zoned(zone()).ok()?;
+    let at = local_time.parse::<DateTime>().ok()?.to_zoned_datetime(zone()).ok()?;
     Duration::try_from(at.timestamp().duration_since(Timestamp::now())).ok()
 }
 
