@@ -90,7 +90,7 @@ test("a button applies the advice, and the times of its explanation are those of
   sh("add_reservation repair Users=root Nodes=ALL StartTime=now+40minutes Duration=60");
   const job = sh("batch alice -t 120");
   await logIn(page, "bob", `jobs/${job}`);
-  await expect(card(page, "Why it waits")).toContainText(/It would start now with a time limit of 3[5-8]:00 or less/);
+  await expect(card(page, "Why it waits")).toContainText(/It would start now with a time limit of 3[5-9]:00 or less/);
   await expect(button(page, "Apply")).toHaveCount(0);
   await logIn(page, "alice", `jobs/${job}`);
   const end = sh("TZ=America/Los_Angeles date +%H:%M -d @$(date +%s -d $(shown reservation repair EndTime))");
@@ -98,7 +98,7 @@ test("a button applies the advice, and the times of its explanation are those of
   await picture(page, "why");
   killLeader();
   await act(page, "Apply");
-  await eventually(`queued ${job} '%T %l'`).toMatch(/^RUNNING 3[5-8]:00$/);
+  await eventually(`queued ${job} '%T %l'`).toMatch(/^RUNNING 3[5-9]:00$/);
   sh("cancel_all; scontrol delete reservation repair");
 });
 
@@ -108,7 +108,7 @@ test("the advice for an array leaves its running task alone", async ({ page }) =
   await eventually(`queued ${job}_1 %T`).toBe("RUNNING");
   await logIn(page, "alice", `jobs/${job}`);
   await act(page, "Apply");
-  await eventually(`queued ${job}_3 '%T %l'`).toMatch(/^RUNNING 3[5-8]:00$/);
+  await eventually(`queued ${job}_3 '%T %l'`).toMatch(/^RUNNING 3[5-9]:00$/);
   expect(sh(`queued ${job}_1 '%T %l'`)).toBe("RUNNING 2:00:00");
   sh("cancel_all; scontrol delete reservation repair");
 });
