@@ -12,8 +12,7 @@ pub(crate) const PROGRAMS: [&str; 3] = ["muster-controller", "muster-noded", "mu
 /// The folder with the built programs: next to this test's own target directory, in any profile.
 pub(crate) fn programs() -> PathBuf {
     let chosen = std::env::var_os("MUSTER_BIN_DIR").map(PathBuf::from);
-    let own = std::env::current_exe().expect("a test has a path");
-    let target = own.ancestors().nth(3).expect("target/PROFILE/deps/TEST").to_owned();
+    let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("it is target/tmp");
     let of_profiles = ["debug", "release", "checked"].map(|profile| target.join(profile));
     let mut places = chosen.into_iter().chain(of_profiles);
     places.find(|dir| PROGRAMS.iter().all(|name| dir.join(name).exists())).unwrap_or_else(|| {
