@@ -1,9 +1,9 @@
 # The releases of the present format, and their builds. Sourced at the top of the repository.
 # shellcheck shell=bash
 
-RELEASES=(66d767ac 167f93c4 fb217554 6112c32f 38c987f5)
+RELEASES=(66d767ac 167f93c4 fb217554 6112c32f 38c987f5 0fb6215c)
 # The newest feature level of each.
-declare -A RELEASE_LEVELS=([66d767ac]=3 [167f93c4]=10 [fb217554]=11 [6112c32f]=12 [38c987f5]=13)
+declare -A RELEASE_LEVELS=([66d767ac]=3 [167f93c4]=10 [fb217554]=11 [6112c32f]=12 [38c987f5]=13 [0fb6215c]=14)
 TARGET=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 
 # full_commit NAME: prints its hash.

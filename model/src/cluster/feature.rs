@@ -231,6 +231,14 @@ features! {
     ReasonsKept = 14, "A node that is FAIL keeps its reason as a drained one does. An unexpected reboot replaces neither.";
     EarlyEnds = 14, "A run that a budget or the end of its reservation ends stores that cause.";
     ShortenedRestarts = 14, "A job that recovers from a fault runs until a coming reservation begins, and is requeued then.";
+    LicensesUntilReleased = 15, "A run that has ended keeps its licenses until no process of it is left.";
+    EveryFailedEpilog = 15, "Every failed epilog drains its node.";
+    SizesOfRuns = 15, "A job that shrinks has a record in the history for each size.";
+    ForeignAccounts = 15, "Without enforcement, a job that names an account which its user lacks gets the user's default account.";
+    UnjoinedNodesStayOn = 15, "No node is switched off that has neither registered nor been switched on by Muster.";
+    LeasesNeedFreezers = 15, "Without `ProofOfDeath`, only a node that can freeze its jobs keeps a lease.";
+    WarnedRunsKeepLimit = 15, "A shortened run that has had its signal keeps its time limit.";
+    RestoreGivesNothingBack = 15, "A restore voids the older join tokens, and holds the entries of crontabs.";
 }
 
 impl Feature {
