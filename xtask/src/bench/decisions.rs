@@ -36,7 +36,7 @@ pub(crate) fn run() -> Result<()> {
         let silent = state.nodes.iter().filter(|node| state.expects_heartbeats(node, now_ms));
         Suspicion::of_node(AutomaticRule::EarlyLoss, "n1").among(silent.count())
     });
-    measure("drain after an epilog", &|| Suspicion::of_job(AutomaticRule::PrologEpilog, job.sluid()));
+    measure("drain after a prolog", &|| Suspicion::of_job(AutomaticRule::PrologEpilog, job.sluid()));
     measure("move", &|| job.move_suspicion(state.count_failing_nodes(now_ms)));
     measure("hang, when all jobs have stalled", &|| {
         Suspicion::of_job(AutomaticRule::Hang, job.sluid()).among(stalls.count_alike(Stall::since(600_000), 600_000))

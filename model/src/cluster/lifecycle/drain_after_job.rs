@@ -1,4 +1,5 @@
-//! Drains a node on which a program of the site has failed for one job. The job may be the cause, so this is bounded.
+//! Drains a node on which a program of the site has failed for one job. The job may be the cause, so the drains after a
+//! launch are bounded. Those after an epilog are not: an epilog removes what a user has left, and no other user may get that.
 
 use muster_proto::durable::{AutomaticRule, DrainCause, FaultKind, Suspicion};
 
@@ -15,9 +16,11 @@ impl Cluster {
         }
         let Some((node, job)) = self.nodes.get(index).zip(self.jobs.get(sluid)) else { return };
         let cause = DrainCause { sluid, uid: job.spec().identity.uid, at_ms: self.now_ms() };
+        let is_epilog = kind == FaultKind::Epilog && self.has(Feature::EveryFailedEpilog);
         let suspicion = Suspicion {
             sluid,
-            follows_job: job.is_followed_by(kind, self.now_ms()),
+            is_epilog,
+            follows_job: !is_epilog && job.is_followed_by(kind, self.now_ms()),
             detail: shortened(why),
             ..Suspicion::of_node(AutomaticRule::PrologEpilog, node.name())
         };

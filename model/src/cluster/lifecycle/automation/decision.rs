@@ -47,7 +47,9 @@ impl Cluster {
         if decision.suspicion.follows_job {
             return held(Restraint::FollowsJob, 0);
         }
-        if let (AutomaticRule::PrologEpilog, Some(job)) = (rule, job) {
+        if let (AutomaticRule::PrologEpilog, Some(job)) = (rule, job)
+            && !decision.suspicion.is_epilog
+        {
             let drained = self.drained_by(job, now_ms);
             if drained.by_job >= self.drained_max(JOB_SHARE) {
                 return held(Restraint::JobBound, self.drained_max(JOB_SHARE));

@@ -29,6 +29,13 @@ pub(super) fn fail_all_epilogs(site: &mut Site, sluid: u64) {
     site.schedule();
 }
 
+fn fail_all_prologs(site: &mut Site, sluid: u64) {
+    for node in site.nodes_of(sluid) {
+        site.scene.refused(sluid, node, true);
+    }
+    site.schedule();
+}
+
 #[test]
 fn a_pause_stops_losses_hangs_and_moves_until_its_end() {
     let mut site = Site::new("");
@@ -73,13 +80,13 @@ fn a_wide_outage_adds_only_a_few_records() {
 }
 
 #[test]
-fn a_failing_epilog_that_follows_a_job_drains_only_the_first_node() {
+fn a_failing_epilog_that_follows_a_job_drains_each_node() {
     for (spec, reason) in [(expedited(1), Reason::JobHoldMaxRequeue), (resuming(1), Reason::None)] {
         let mut site = Site::new("");
         let sluid = site.start(spec);
         fail_all_epilogs(&mut site, sluid);
         fail_all_epilogs(&mut site, sluid);
-        assert_eq!((site.drained(), newest_restraint(&site)), (vec![0], Restraint::FollowsJob));
+        assert_eq!((site.drained(), newest_restraint(&site)), (vec![0, 1], Restraint::None));
         assert_eq!(site.scene.job(sluid).reason(), reason);
     }
 }
@@ -107,22 +114,32 @@ fn a_failed_health_check_does_not_lift_the_bound_of_a_job() {
     };
     let wide = site.start(plain(NODES));
     report(&mut site, "the disk is full");
-    fail_all_epilogs(&mut site, wide);
+    fail_all_prologs(&mut site, wide);
     report(&mut site, "");
     assert_eq!(site.drained(), [0, 1, 2]);
 }
 
 #[test]
-fn one_job_or_user_drains_three_nodes_and_another_user_the_next() {
+fn failed_epilogs_drain_all_their_nodes() {
     let mut site = Site::new("");
-    let wide = site.start(plain(NODES));
-    fail_all_epilogs(&mut site, wide);
+    for nodes in [NODES - 1, 1] {
+        let sluid = site.start(plain(nodes));
+        fail_all_epilogs(&mut site, sluid);
+    }
+    assert_eq!(site.drained(), Vec::from_iter(0..NODES));
+}
+
+#[test]
+fn the_prologs_of_one_job_or_user_drain_three_nodes_and_those_of_another_user_the_next() {
+    let mut site = Site::new("");
+    let wide = site.start(plain(5));
+    fail_all_prologs(&mut site, wide);
     assert_eq!((site.drained(), newest_restraint(&site)), (vec![0, 1, 2], Restraint::JobBound));
     let next = site.start(plain(1));
-    fail_all_epilogs(&mut site, next);
+    fail_all_prologs(&mut site, next);
     assert_eq!((site.drained().len(), newest_restraint(&site)), (3, Restraint::UserBound));
     let of_bob = site.start(changed(plain(1), |spec| spec.identity.uid = BOB));
-    fail_all_epilogs(&mut site, of_bob);
+    fail_all_prologs(&mut site, of_bob);
     assert_eq!(site.drained().len(), 4);
 }
 
