@@ -21,6 +21,11 @@ pub(super) fn is_leaving(job: &Running, now_ms: u64) -> bool {
     job.activity == Activity::Leaving && now_ms < job.end_ms.saturating_add(LEAVING_MS_MAX)
 }
 
+/// Whether the job has ended without a preemption, and its resources will be free soon.
+pub(super) fn is_completing(job: &Running, now_ms: u64) -> bool {
+    job.activity == Activity::Changing && (job.end_ms..job.end_ms.saturating_add(LEAVING_MS_MAX)).contains(&now_ms)
+}
+
 /// A running job, and what happens to it if it is preempted.
 pub(super) type Candidate<'s> = (&'s Running, Fate);
 

@@ -16,7 +16,7 @@ use crate::policy::priority::Priorities;
 use crate::policy::reservation::Reservations;
 use crate::policy::topology::blocked_around;
 use crate::policy::{Readiness, has_user_nodes};
-use crate::resources::licenses::{FreeLicenses, Licenses, parse};
+use crate::resources::licenses::FreeLicenses;
 use crate::sched::account_limits::AccountRules;
 use crate::sched::delay_boot::delays_boot;
 use crate::sched::never::Never;
@@ -421,9 +421,8 @@ impl Standing {
                 0 => limit_ends_ms,
                 end_ms => end_ms,
             },
-            // Licenses are free when the work ends, before the nodes are.
             reservation: reservation.map_or(0, |reservation| reservation.row.id),
-            licenses: if ending { Licenses::new() } else { parse(&job.request().licenses).unwrap_or_default() },
+            licenses: job.held_licenses(),
             watts: job.draw(&self.pool.inventory),
         })
     }

@@ -90,6 +90,11 @@ impl LicensePool {
         asked.iter().filter_map(missing).collect()
     }
 
+    /// The jobs with licenses, by sluid.
+    pub(super) fn holders(&self) -> impl Iterator<Item = &Running> {
+        self.running.values().map(|job| &**job)
+    }
+
     /// From, until, and licenses that reservations keep for their jobs and that these do not have yet.
     fn reserved(&self, own: u32) -> Vec<(Time, Time, Licenses)> {
         let others = self.reservations.iter().filter(|it| !it.licenses.is_empty() && it.row.id != own);

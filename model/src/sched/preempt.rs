@@ -13,8 +13,9 @@ use muster_proto::durable::Allocation;
 
 use crate::policy::topology::blocked_by;
 use crate::resources::BitSet;
+use crate::resources::licenses::Licenses;
 use crate::sched::availability::Precedence;
-use crate::sched::candidates::{Candidate, Candidates};
+use crate::sched::candidates::{Candidate, Candidates, is_completing};
 use crate::sched::contender::{Contender, LOOKS_PER_WORK};
 use crate::sched::pool::{Fate, Pool, Running, Trial};
 use crate::sched::start_now::Found;
@@ -95,21 +96,28 @@ impl<'a, 's> Search<'a, 's> {
         self.given.extend(jobs.map(|candidate| (candidate.0.sluid, candidate)));
     }
 
-    /// The first jobs that have the missing licenses (`reclaim_licenses`). `None`: all of them have too few.
+    /// The first jobs that have the missing licenses (`reclaim_licenses`). `None`: all of them have too few, or
+    /// jobs that have ended by themselves are about to return enough.
     fn license_holders(&self, all: &Candidates<'s>) -> Option<Vec<&'s Running>> {
         let prepared = self.job.prepared;
         let own = prepared.scope.reservation;
         let mut missing = self.pool.licenses.missing(&prepared.request.licenses, own, prepared.time_limit_s);
+        if !missing.is_empty() {
+            let completing = self.pool.licenses.holders().filter(|job| is_completing(job, self.job.now_ms));
+            for job in completing.filter(|job| job.reservation == own) {
+                take_off(&mut missing, job);
+            }
+            if missing.is_empty() {
+                return None;
+            }
+        }
         let fresh = all.in_order.iter().filter(|(job, _)| !self.given.contains_key(&job.sluid));
         let mut ending =
             self.given.values().chain(fresh).filter(|(job, fate)| *fate == Fate::Ends && job.reservation == own);
         let mut holders = Vec::new();
         while !missing.is_empty() {
             let (job, _) = ending.find(|(job, _)| job.licenses.keys().any(|name| missing.contains_key(name)))?;
-            missing.retain(|name, count| {
-                *count = count.saturating_sub(job.licenses.get(name).copied().unwrap_or(0));
-                *count > 0
-            });
+            take_off(&mut missing, job);
             holders.push(*job);
         }
         Some(holders)
@@ -180,6 +188,14 @@ impl<'a, 's> Search<'a, 's> {
     fn nodes_of(&self, allocation: &Allocation) -> BitSet {
         self.pool.inventory.positions_in(allocation).chain(blocked_by(allocation, &self.pool.inventory)).collect()
     }
+}
+
+/// The licenses of this job are no longer missing.
+fn take_off(missing: &mut Licenses, job: &Running) {
+    missing.retain(|name, count| {
+        *count = count.saturating_sub(job.licenses.get(name).copied().unwrap_or(0));
+        *count > 0
+    });
 }
 
 fn positions<'c, 's: 'c>(jobs: impl Iterator<Item = &'c Candidate<'s>>) -> impl Iterator<Item = u32> {

@@ -64,6 +64,7 @@ impl Cluster {
         let now = self.now_ms();
         self.charge_until(sluid, ending.at_ms.unwrap_or(now));
         self.store_run_end(sluid);
+        self.keep_licenses(sluid);
         self.edit_job(sluid, |row| mark_ended(row, ending, now));
         self.on_work_interrupted(sluid);
         if ending.cause == EndCause::Preempted {
@@ -74,6 +75,15 @@ impl Cluster {
             self.announce_end(sluid, ending);
         }
         self.events.push(Event::ScheduleAgain);
+    }
+
+    /// The processes may still use the licenses. The attempt gets a copy, because a requeued job may ask for others meanwhile.
+    fn keep_licenses(&mut self, sluid: u64) {
+        let Some(job) = self.jobs.get(sluid) else { return };
+        let licenses = job.request().licenses.clone();
+        if self.has(Feature::LicensesUntilReleased) && !licenses.is_empty() {
+            self.edit_attempt(sluid, |attempt| attempt.licenses_at_end = licenses);
+        }
     }
 
     pub(super) fn announce_end(&mut self, sluid: u64, ending: Ending) {

@@ -22,6 +22,7 @@ use crate::inventory::Inventory;
 use crate::policy::deadline::too_late_ms;
 use crate::policy::priority::{ClassPriority, OwnPriority, Priorities};
 use crate::policy::tres::{allocated, requested};
+use crate::resources::licenses::{self, Licenses};
 use crate::resources::{Tres, UNLIMITED};
 
 /// The highest priority that Slurm's programs take for a number.
@@ -190,6 +191,15 @@ impl Job {
     /// The live attempt while its time counts: it has started, has not ended, and is not suspended.
     pub fn running_attempt(&self) -> Option<&Attempt> {
         self.live_attempt().filter(|attempt| attempt.start_ms != 0 && attempt.end_ms == 0 && !is_suspended(attempt))
+    }
+
+    /// The licenses that its processes may be using.
+    pub(crate) fn held_licenses(&self) -> Licenses {
+        match self.live_attempt() {
+            Some(attempt) if attempt.end_ms == 0 => licenses::held(&self.request().licenses),
+            Some(attempt) => licenses::held(&attempt.licenses_at_end),
+            None => Licenses::new(),
+        }
     }
 
     /// Since when the job is suspended until it may use its cores, ms; `None`: it is not.

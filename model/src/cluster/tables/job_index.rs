@@ -7,7 +7,6 @@ use muster_proto::durable::Attempt;
 use crate::cluster::tables::buffers::BufferDuty;
 use crate::cluster::tables::dependents::Dependents;
 use crate::cluster::tables::job::{Job, node_is_over};
-use crate::resources::licenses;
 use crate::resources::licenses::Licenses;
 
 /// Indexes to find records without a scan.
@@ -38,7 +37,7 @@ pub(crate) struct JobIndex {
     pub(crate) due: BTreeSet<(u64, u64)>,
     /// (since ms, sluid) of suspended jobs that wait for their cores.
     pub(crate) turns: BTreeSet<(u64, u64)>,
-    /// Licenses of attempts whose work has not ended.
+    /// Licenses of live attempts.
     pub(crate) licenses: Licenses,
     /// The IMEX channels that are in use, each with the number of its jobs.
     pub(crate) imex_channels: BTreeMap<u32, u32>,
@@ -103,10 +102,7 @@ impl IndexKeys {
             name: (!job.frees_dependents()).then(|| name(job)),
             bytes: if row.array_sluid == 0 || row.array_sluid == row.sluid { job.interned().bytes } else { 0 },
             terms: job.spec().dependency.as_ref().map_or(0, |dependency| dependency.terms.len() as u64),
-            licenses: match live {
-                Some(attempt) if attempt.end_ms == 0 => licenses::held(&job.request().licenses),
-                _ => Licenses::new(),
-            },
+            licenses: job.held_licenses(),
             reservations: reservations(job),
             imex_channels: live.map(imex_channels).unwrap_or_default(),
             taken: live.map_or_else(Vec::new, |attempt| {

@@ -239,7 +239,7 @@ impl JobTable {
         self.index.ended.iter().copied()
     }
 
-    /// Licenses in use by live attempts whose work has not ended.
+    /// Licenses in use by live attempts.
     pub fn licenses_used(&self) -> &Licenses {
         &self.index.licenses
     }

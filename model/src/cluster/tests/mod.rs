@@ -28,6 +28,7 @@ mod feed;
 mod fences;
 mod followed_limits;
 mod granted;
+mod held_licenses;
 mod het;
 mod history;
 mod history_edits;

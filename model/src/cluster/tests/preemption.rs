@@ -279,7 +279,9 @@ fn licenses_are_reclaimed_only_if_the_site_says_so() {
         let without = running(&mut scene, &[1])[0];
         start(&mut scene, on("n2", licensed("low")));
         let (earlier, high) = (scene.submit(licensed("normal")), scene.submit(licensed("high")));
-        schedule(&mut scene);
+        for victim in schedule(&mut scene) {
+            scene.released(victim, 1);
+        }
         schedule(&mut scene);
         assert_eq!([without, earlier, high].map(|it| scene.long_state(it)), ["RUNNING", "PENDING", state]);
     }

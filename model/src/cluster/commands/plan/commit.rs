@@ -123,7 +123,10 @@ impl Cluster {
     pub fn licenses_used_in(&self, reservation: &str) -> Licenses {
         let mut used = Licenses::new();
         for job in self.jobs.of_reservation(reservation).filter(|job| job.own_reservation() == Some(reservation)) {
-            let held = licenses::held(&job.request().licenses);
+            let held = match self.has(Feature::LicensesUntilReleased) {
+                true => job.held_licenses(),
+                false => licenses::held(&job.request().licenses),
+            };
             held.into_iter().for_each(|(name, count)| *used.entry(name).or_default() += count);
         }
         used
