@@ -5,7 +5,6 @@ use muster_proto::durable::{JobField, JobSpec, JobTarget, QosSettings, RequeueJo
 
 use super::preemption::{job, schedule, site_with};
 use crate::cluster::testing::*;
-use crate::cluster::*;
 
 fn licensed(qos: &str, nodes: &str, licenses: &str) -> JobSpec {
     changed(job(qos, 1), |spec| {
