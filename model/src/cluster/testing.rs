@@ -63,6 +63,11 @@ impl Scene {
     }
 
     pub(crate) fn with(conf: &str) -> Self {
+        Self::founded_at(FEATURE_LEVEL_MAX, conf)
+    }
+
+    /// Only a test whose subject is an older feature level names one. All others run today's rules.
+    pub(crate) fn founded_at(feature_level: u32, conf: &str) -> Self {
         let mut scene = Self {
             cluster: Cluster::new(),
             log: Vec::new(),
@@ -76,7 +81,7 @@ impl Scene {
             cluster_name: "base".to_owned(),
             generation: 1,
             config: Some(files(conf)),
-            feature_level: 1,
+            feature_level,
         }));
         assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
         scene
@@ -88,7 +93,11 @@ impl Scene {
     }
 
     pub(crate) fn up_with(conf: &str) -> Self {
-        let mut scene = Self::with(conf);
+        Self::up_at(FEATURE_LEVEL_MAX, conf)
+    }
+
+    pub(crate) fn up_at(feature_level: u32, conf: &str) -> Self {
+        let mut scene = Self::founded_at(feature_level, conf);
         for index in 0..4 {
             scene.register(index, "boot-1", 1);
         }
@@ -108,12 +117,13 @@ impl Scene {
         assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     }
 
-    /// With a fence.conf, at the newest feature level if it needs that.
+    /// With a fence.conf.
     pub(crate) fn up_fenced(conf: &str, fence: &str) -> Self {
-        let mut scene = Self::with(conf);
-        if fence.contains("ProofOfDeath") {
-            scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: FEATURE_LEVEL_MAX }));
-        }
+        Self::up_fenced_at(FEATURE_LEVEL_MAX, conf, fence)
+    }
+
+    pub(crate) fn up_fenced_at(feature_level: u32, conf: &str, fence: &str) -> Self {
+        let mut scene = Self::founded_at(feature_level, conf);
         let mut files = files(conf);
         files.files.push(ConfigFile { path: "/etc/slurm/fence.conf".to_owned(), text: fence.to_owned() });
         let outcome = scene.client(0, Body::ApplyConfig(ApplyConfig { files: Some(files), ..Default::default() }));
@@ -164,7 +174,7 @@ impl Scene {
         let batch = Batch {
             stamp_ms: self.now_ms,
             time_corrections: self.cluster.time_corrections(),
-            feature_level: 1,
+            feature_level: self.cluster.meta.feature_level,
             generation: 1,
             commands: vec![command],
         };

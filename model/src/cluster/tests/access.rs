@@ -4,7 +4,7 @@ use muster_dialect::state::Reason;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
     AddQos, AdminLevel, AssociationFilter, AssociationSettings, ChangeResources, LimitKind, ModifyQos, ModifyUsers,
-    NameChanges, QosNames, QosSettings, RaiseFeatureLevel, UpdatePartition, change_resources::How, command::Body,
+    NameChanges, QosNames, QosSettings, UpdatePartition, change_resources::How, command::Body,
 };
 
 use super::accounting::{account, change, modify_account, texts, users};
@@ -17,8 +17,7 @@ const WITHOUT_ENFORCEMENT: &str = "AccountingStorageType=accounting_storage/slur
 
 /// alice in lattice, which is below physics and has the QOS fast. bob is an Operator.
 fn site_at_13(conf: &str) -> Scene {
-    let mut scene = Scene::up_with(conf);
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: 13 }));
+    let mut scene = Scene::up_at(13, conf);
     let (physics, lattice) = (account("physics", ""), account("lattice", "physics"));
     change(&mut scene, 0, [add_qos("fast"), physics, lattice, users("alice bob", "lattice")]).unwrap();
     give_fast(&mut scene, true);

@@ -4,7 +4,7 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
     AccountingChange, AddAccounts, AddQos, AddUsers, AdminLevel, AssociationFilter, AssociationSettings,
     ChangeAccounting, Channel, Coordinators, JobField, JobTarget, Limit, LimitKind, ModifyAccounts, ModifyUsers,
-    NameChanges, Origin, RaiseFeatureLevel, RequeueJob, UpdateJob, command::Body,
+    NameChanges, Origin, RequeueJob, UpdateJob, command::Body,
 };
 
 use crate::accounting::{Accounting, NO_LIMIT};
@@ -88,8 +88,7 @@ fn an_account_does_not_go_below_its_own_child() {
 
 #[test]
 fn below_its_level_only_the_plan_refuses_a_move_below_a_child() {
-    let mut scene = Scene::up_with(&format!("AccountingStorageType=accounting_storage/slurmdbd\n{CONF}"));
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: 11 }));
+    let mut scene = Scene::up_at(11, &format!("AccountingStorageType=accounting_storage/slurmdbd\n{CONF}"));
     change(&mut scene, 0, [account("physics", ""), account("lattice", "physics")]).unwrap();
     let below = modify_account("physics", |it| it.parent = Some("lattice".to_owned()));
     let command = ChangeAccounting { changes: vec![AccountingChange { change: Some(below.clone()) }] };

@@ -149,7 +149,8 @@ fn jobs_that_are_over_leave_their_cores_to_later_ones() {
         0,
         vec![NodeAttempt { released: true, steps, ..found(sluid, 50, "n1", 1) }, found(sluid + 1, 51, "n1", 1)],
     );
-    assert_eq!([vanished, sluid, sluid + 1].map(|it| scene.long_state(it)), ["NODE_FAIL", "FAILED", "RUNNING"]);
+    assert_eq!([vanished, sluid, sluid + 1].map(|it| scene.long_state(it)), ["PENDING", "FAILED", "RUNNING"]);
+    assert!(scene.place(vanished, &[(1, 1)]).is_err(), "it is held, because its result is lost");
 }
 
 #[test]

@@ -48,10 +48,13 @@ fn each_part_of_a_large_cancel_has_an_entry_of_its_user() {
     let mut scene = Scene::up();
     scene.checks = false;
     (0..RECORDS_AT_ONCE_MAX + 5).for_each(|_| _ = scene.submit(batch()));
-    scene.client(ALICE, Body::CancelJobs(CancelJobs::default()));
+    scene.client(ALICE, Body::CancelJobs(CancelJobs { user: Some(ALICE), ..CancelJobs::default() }));
     let work = scene.cluster.next_work().unwrap();
     scene.lead(Body::ContinueWork(muster_proto::durable::ContinueWork { work }));
-    assert_eq!(lines(&scene)[RECORDS_AT_ONCE_MAX + 5..], ["1001|cancel|1-1000|done|", "1001|cancel|1001-1005|done|"]);
+    assert_eq!(
+        lines(&scene)[RECORDS_AT_ONCE_MAX + 5..],
+        ["1001|cancel|1-1000|done|uid=1001", "1001|cancel|1001-1005|done|uid=1001"]
+    );
 }
 
 #[test]

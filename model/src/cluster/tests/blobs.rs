@@ -139,10 +139,10 @@ fn environments_of_steps_go_with_their_attempt() {
     assert_eq!(stored_parts(&scene), 2, "it is pending again, without steps");
     let job_id = scene.job(sluid).row.job_id;
     scene.cancel(ALICE, job_id);
-    assert_eq!(stored_parts(&scene), 0);
+    assert_eq!(stored_parts(&scene), 2, "it can still be requeued");
     scene.later(300_001);
     scene.lead(Body::PurgeJobs(PurgeJobs { sluids: vec![sluid] }));
-    assert_eq!(scene.cluster.jobs.len(), 0);
+    assert_eq!((scene.cluster.jobs.len(), stored_parts(&scene)), (0, 0));
 }
 
 #[test]

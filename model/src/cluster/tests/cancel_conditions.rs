@@ -1,6 +1,6 @@
 //! Which jobs the conditions of a cancel select, at and below `Feature::ExactCancel`.
 
-use muster_proto::durable::{CancelJobs, Channel, JobSpec, JobTarget, RaiseFeatureLevel, command::Body};
+use muster_proto::durable::{CancelJobs, Channel, JobSpec, JobTarget, command::Body};
 
 use crate::cluster::testing::*;
 use crate::cluster::*;
@@ -9,8 +9,7 @@ const EXACT: u32 = Feature::ExactCancel.level();
 
 /// Two jobs ask for both partitions. The first one runs in `debug`, and the second one waits.
 fn two_jobs(level: u32) -> (Scene, [u64; 2]) {
-    let mut scene = Scene::up();
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
+    let mut scene = Scene::up_at(level, CONF);
     let jobs = [scene.run(in_both(batch()), &[(0, 1)]), scene.submit(in_both(batch()))];
     (scene, jobs)
 }

@@ -2,18 +2,17 @@
 
 use muster_proto::durable::update_power_exclusions::Change;
 use muster_proto::durable::{
-    ApplyConfig, ChooseAlternatives, CreateStep, EditHistory, PurgeJobs, RaiseFeatureLevel, ResumeNodes, StepSpec,
-    StoredRow, UpdateNode, UpdatePartition, UpdatePowerExclusions, command::Body,
+    ApplyConfig, ChooseAlternatives, CreateStep, EditHistory, PurgeJobs, ResumeNodes, StepSpec, StoredRow, UpdateNode,
+    UpdatePartition, UpdatePowerExclusions, command::Body,
 };
 
 use crate::cluster::testing::*;
 use crate::cluster::*;
 
-/// What `observe` finds at level 5, and at level 6.
+/// What `observe` finds at level 5, and at the newest level.
 fn by_level<T>(lines: &str, observe: impl Fn(&mut Scene) -> T) -> [T; 2] {
-    [Feature::RequestDetails.level(), Feature::Alternatives.level()].map(|level| {
-        let mut scene = Scene::up_with(&format!("{CONF}{lines}"));
-        scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
+    [Feature::RequestDetails.level(), FEATURE_LEVEL_MAX].map(|level| {
+        let mut scene = Scene::up_at(level, &format!("{CONF}{lines}"));
         observe(&mut scene)
     })
 }

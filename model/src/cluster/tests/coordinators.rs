@@ -1,9 +1,7 @@
 //! A coordinator may lower the limits of the accounts below, and may not raise them.
 
 use muster_proto::durable::accounting_change::Change;
-use muster_proto::durable::{
-    AddQos, AssociationSettings, Coordinators, LimitKind, NameChanges, RaiseFeatureLevel, command::Body,
-};
+use muster_proto::durable::{AddQos, AssociationSettings, Coordinators, LimitKind, NameChanges};
 
 use super::accounting::{account, change, modify_account, texts, users};
 use super::limits::{ENFORCED, limit, set, set_limit};
@@ -12,8 +10,7 @@ use crate::cluster::testing::*;
 
 /// bob coordinates physics, which has the QOS fast and lacks the QOS spare. lattice is below physics.
 fn site(level: u32) -> Scene {
-    let mut scene = Scene::up_with(&format!("{ENFORCED}{CONF}"));
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
+    let mut scene = Scene::up_at(level, &format!("{ENFORCED}{CONF}"));
     let qos = Change::AddQos(AddQos { names: texts("fast spare"), ..AddQos::default() });
     let bob = Change::AddCoordinators(Coordinators { accounts: texts("physics"), users: texts("bob") });
     let accounts = [account("physics", ""), account("lattice", "physics")];

@@ -48,8 +48,13 @@ fn conf() -> String {
 fn cost_of(scene: &mut Scene, user: u32, body: Body) -> (Cost, Outcome) {
     let channel = if user == 0 { Channel::Leader } else { Channel::Client };
     let command = Command { origin: Some(origin(user, channel)), request: None, body: Some(body) };
-    let batch =
-        Batch { stamp_ms: scene.now_ms, time_corrections: 0, feature_level: 1, generation: 1, commands: vec![command] };
+    let batch = Batch {
+        stamp_ms: scene.now_ms,
+        time_corrections: 0,
+        feature_level: FEATURE_LEVEL_MAX,
+        generation: 1,
+        commands: vec![command],
+    };
     let mut changes = Changes::default();
     let before = (LOOKS.get(), allocations::COUNT.get(), allocations::BYTES.get());
     let outcome = scene.cluster.apply(0, &batch, &mut changes).remove(0);
@@ -271,7 +276,13 @@ fn a_report_about_one_node_costs_the_same_for_a_wide_job() {
             body: Some(Body::RecordPrepared(report(node))),
         };
         let commands = (0..width - 1).map(command).collect();
-        let batch = Batch { stamp_ms: scene.now_ms, time_corrections: 0, feature_level: 1, generation: 1, commands };
+        let batch = Batch {
+            stamp_ms: scene.now_ms,
+            time_corrections: 0,
+            feature_level: FEATURE_LEVEL_MAX,
+            generation: 1,
+            commands,
+        };
         let before = allocations::BYTES.get();
         scene.cluster.apply(0, &batch, &mut Changes::default());
         (allocations::BYTES.get() - before) / u64::from(width)

@@ -23,9 +23,9 @@ fn replaced_jobs_do_not_count_as_submitted() {
 }
 
 #[test]
-fn singleton_is_refused() {
+fn singleton_is_accepted() {
     let terms = vec![DependencyTerm { kind: Kind::Singleton.into(), ..DependencyTerm::default() }];
-    assert!(!installs(&mut Scene::up(), JobSpec { dependency: Some(Dependency { terms, any: false }), ..batch() }, 1));
+    assert!(installs(&mut Scene::up(), JobSpec { dependency: Some(Dependency { terms, any: false }), ..batch() }, 1));
 }
 
 #[test]

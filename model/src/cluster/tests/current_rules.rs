@@ -2,18 +2,17 @@
 
 use muster_dialect::mail::END;
 use muster_proto::durable::dependency_term::Kind;
-use muster_proto::durable::{PlacementOptions, RaiseFeatureLevel, command::Body};
+use muster_proto::durable::{PlacementOptions, command::Body};
 
 use super::dependencies::{term, waiting_for};
 use crate::cluster::testing::*;
 use crate::cluster::*;
 use crate::sched::{Limits, Standing};
 
-/// What `observe` finds at level 4, and at level 5.
+/// What `observe` finds at level 4, and at the newest level.
 fn by_level<T>(lines: &str, observe: impl Fn(&mut Scene) -> T) -> [T; 2] {
-    [Feature::Retention.level(), Feature::RequestDetails.level()].map(|level| {
-        let mut scene = Scene::up_with(&format!("{CONF}{lines}"));
-        scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
+    [Feature::Retention.level(), FEATURE_LEVEL_MAX].map(|level| {
+        let mut scene = Scene::up_at(level, &format!("{CONF}{lines}"));
         observe(&mut scene)
     })
 }

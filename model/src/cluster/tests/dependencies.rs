@@ -196,7 +196,7 @@ fn the_own_record_of_an_array_is_purged_last() {
 
 #[test]
 fn an_older_level_purges_every_task_that_is_old() {
-    let mut scene = Scene::up();
+    let mut scene = Scene::up_at(Feature::ArrayResults.level() - 1, CONF);
     array_with_old_results(&mut scene);
     assert_eq!(scene.cluster.jobs.len(), 1);
 }

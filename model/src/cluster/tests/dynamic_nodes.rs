@@ -210,8 +210,7 @@ proptest! {
 
 #[test]
 fn a_dynamic_node_keeps_its_listed_cores_from_their_level_on() {
-    let mut scene = Scene::up_with(&conf(""));
-    scene.lead(Body::RaiseFeatureLevel(muster_proto::durable::RaiseFeatureLevel { level: 11 }));
+    let mut scene = Scene::up_at(11, &conf(""));
     let line = |list| format!("NodeName=n3 {HARDWARE} State=FUTURE CpuSpecList={list}");
     assert_eq!(create(&mut scene, &line("0")), Err(errno::ESLURM_INVALID_NODE_NAME));
     scene.raise_level();
@@ -222,8 +221,7 @@ fn a_dynamic_node_keeps_its_listed_cores_from_their_level_on() {
 
 #[test]
 fn a_dynamic_node_restricts_cores_only_from_their_level_on() {
-    let mut scene = Scene::up_with(&conf(""));
-    scene.lead(Body::RaiseFeatureLevel(muster_proto::durable::RaiseFeatureLevel { level: 11 }));
+    let mut scene = Scene::up_at(11, &conf(""));
     let line = format!("NodeName=n3 {HARDWARE} State=FUTURE RestrictedCoresPerGPU=1");
     assert_eq!(create(&mut scene, &line), Err(errno::ESLURM_INVALID_NODE_NAME));
     scene.raise_level();

@@ -1,6 +1,6 @@
 //! The backlog of the completion feed.
 
-use muster_proto::durable::{AdvanceFeed, RaiseFeatureLevel, command::Body};
+use muster_proto::durable::{AdvanceFeed, command::Body};
 
 use crate::cluster::testing::*;
 use crate::cluster::*;
@@ -19,10 +19,12 @@ fn backlog(scene: &Scene) -> (u64, usize) {
 /// One job has ended before the level was raised, and two after that.
 fn scene_with(plugin: &str) -> Scene {
     let accounting = "AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageEnforce=nojobs";
-    let mut scene = Scene::up_with(&format!("JobCompType=jobcomp/{plugin}\n{accounting}\n{CONF}"));
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: Feature::CompletionFeed.level() - 1 }));
+    let mut scene = Scene::up_at(
+        Feature::CompletionFeed.level() - 1,
+        &format!("JobCompType=jobcomp/{plugin}\n{accounting}\n{CONF}"),
+    );
     end_a_job(&mut scene);
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: Feature::CompletionFeed.level() }));
+    scene.raise_level();
     (0..2).for_each(|_| end_a_job(&mut scene));
     scene
 }

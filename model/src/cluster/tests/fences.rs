@@ -30,7 +30,10 @@ fn state(scene: &Scene, fence: u64) -> FenceState {
 
 /// A job on the lost node n1, for which a fence was requested.
 fn lost() -> (Scene, u64) {
-    let mut scene = scene();
+    lost_in(scene())
+}
+
+fn lost_in(mut scene: Scene) -> (Scene, u64) {
     let sluid = scene.run(batch(), &[(0, 1)]);
     scene.lose(0);
     work(&mut scene, None);
@@ -175,7 +178,8 @@ fn a_level_that_fails_is_followed_by_the_next_and_then_by_a_pause_that_doubles()
         scene.later(5_000);
     }
     let pauses: Vec<u64> = calls.windows(2).map(|pair| pair[1].0 - pair[0].0).collect();
-    assert_eq!(pauses[..7], [5, 60, 5, 120, 5, 240, 5]);
+    // In each round, three controllers try both levels.
+    assert_eq!(pauses[..18], [60, 120, 240].map(|pause| [5, 5, 5, 5, 5, pause]).concat());
     assert_eq!((state(&scene, 1), scene.long_state(sluid)), (FenceState::Failed, "COMPLETING"));
     assert_eq!(scene.cluster.meta().counters.as_ref().unwrap().fence_calls_failed, calls.len() as u64);
     scene.client(0, operators("n1", false));
@@ -205,7 +209,7 @@ fn fail_a_round(scene: &mut Scene, leader: u64, answering: &[u64]) -> Vec<(u64, 
 
 #[test]
 fn each_controller_that_answers_tries_all_levels_before_the_pause_and_the_leader_first() {
-    let (mut scene, _) = lost();
+    let (mut scene, _) = lost_in(Scene::up_fenced_at(Feature::FenceCallers.level() - 1, CONF, FENCE));
     scene.later(30_000);
     assert_eq!(fail_a_round(&mut scene, 2, &[1, 2, 3]), [(0, 1), (0, 2)], "only the leader, before the upgrade");
     scene.raise_level();

@@ -1,8 +1,8 @@
 //! A waiting job follows the limits from which it has its time limit, and the flags of its QOS.
 
 use muster_proto::durable::{
-    FollowLimits, JobField, JobSpec, JobTarget, LimitKind, QosSettings, RaiseFeatureLevel, RequeueJob, UpdateJob,
-    UpdatePartition, command::Body,
+    FollowLimits, JobField, JobSpec, JobTarget, LimitKind, QosSettings, RequeueJob, UpdateJob, UpdatePartition,
+    command::Body,
 };
 
 use super::limits::{ENFORCED, flagged, job, limit, schedule, set_limit, set_qos, site, site_with, with_qos};
@@ -144,8 +144,7 @@ fn more_jobs_than_one_command_takes_all_follow() {
 
 #[test]
 fn a_job_from_before_level_14_keeps_its_time_limit() {
-    let mut scene = Scene::up_with(CONF);
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: 13 }));
+    let mut scene = Scene::up_at(13, CONF);
     let waits = scene.submit(without_limit(batch()));
     assert!(scene.cluster.limit_sources().is_none());
     scene.raise_level();

@@ -46,8 +46,6 @@ fn a_purge_and_a_load_count_once() {
     let rows = past_rows(&scene);
     run_to_its_end(&mut scene);
     let (all, purge) = (past_rows(&scene), deletion(&scene, &rows));
-    assert!(matches!(scene.lead(purge.clone()), Outcome::Rejected(_)), "the level is too low");
-    scene.raise_level();
     assert!(matches!(scene.client(0, purge.clone()), Outcome::Rejected(_)), "only the leader has read the rows");
 
     for (command, rows_left) in [(Some(purge), all.len() - rows.len()), (None, all.len())] {

@@ -12,9 +12,9 @@ fn an_array_that_others_wait_for_with_thousands_of_terms_is_cancelled_at_once() 
     let mut scene = Scene::up_with(&CONF.replace("MaxArraySize=101", "MaxArraySize=1001"));
     scene.checks = false;
     let array = scene.submit(array(0, 999, 0));
-    let terms: Vec<_> = (0..4_000).map(|at| term(Kind::AfterAny, 1, Some(at % 1_000))).collect();
+    let terms: Vec<_> = (0..5_001).map(|at| term(Kind::AfterAny, 1, Some(at % 1_000))).collect();
     assert!(!matches!(scene.try_submit(waiting_for(terms.clone())), Outcome::Done(_)), "more than are allowed");
-    let dependents: Vec<u64> = (0..10).map(|_| scene.submit(waiting_for(terms[..1_000].to_vec()))).collect();
+    let dependents: Vec<u64> = (0..2).map(|_| scene.submit(waiting_for(terms[..5_000].to_vec()))).collect();
     let targets =
         vec![JobTarget { job_id: 1, tasks: vec![TaskRange { first: 0, last: 998, step: 1 }], ..Default::default() }];
     scene.client(ALICE, Body::CancelJobs(CancelJobs { targets, ..CancelJobs::default() }));

@@ -17,8 +17,6 @@ fn site(more: &str) -> Scene {
     let text = "NodeName=n1 Feature=a,b Helper=/h\nBootTime=100".into();
     files.files.push(ConfigFile { path: "/etc/slurm/helpers.conf".into(), text });
     scene.client(0, Body::ApplyConfig(ApplyConfig { files: Some(files), ..Default::default() }));
-    assert_eq!(n1(&scene).features(), "fast", "the file has no effect below its level");
-    scene.raise_level();
     report(&mut scene, "a");
     scene
 }
@@ -132,8 +130,7 @@ fn a_node_that_wakes_changes_only_if_it_lacks_the_feature() {
 
 #[test]
 fn a_file_with_an_include_counts_from_its_level_on() {
-    let mut scene = Scene::up_with(&format!("{CONF}NodeFeaturesPlugins=node_features/helpers\n"));
-    scene.lead(Body::RaiseFeatureLevel(muster_proto::durable::RaiseFeatureLevel { level: 11 }));
+    let mut scene = Scene::up_at(11, &format!("{CONF}NodeFeaturesPlugins=node_features/helpers\n"));
     scene.add_file("more.conf", "NodeName=n1 Feature=a,b Helper=/h");
     scene.add_file("helpers.conf", "Include more.conf");
     assert!(n1(&scene).helper_call().is_none());

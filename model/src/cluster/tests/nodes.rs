@@ -82,7 +82,7 @@ fn a_problem_that_replaces_another_leaves_the_node_drained() {
 
 #[test]
 fn a_job_can_wait_for_the_devices_that_a_drained_node_lacks() {
-    let mut scene = Scene::up();
+    let mut scene = Scene::up_at(Feature::AwaitedDevices.level() - 1, CONF);
     let mut short = registration(0, "boot-1", 1, Vec::new());
     let found = GresFound { name: "gpu".to_owned(), count: 1, ..Default::default() };
     short.hardware.as_mut().unwrap().gres = vec![found];

@@ -41,7 +41,7 @@ fn others_jobs_are_not_touched() {
 
 #[test]
 fn below_level_12_users_may_only_lower_a_time_limit() {
-    let mut scene = Scene::up();
+    let mut scene = Scene::up_at(11, CONF);
     let mut spec = batch();
     spec.timing.time_limit_s = Some(600);
     scene.submit(spec);
@@ -203,7 +203,7 @@ fn nodes_are_administrators_to_drain_and_need_a_reason() {
     };
     assert_eq!(error(scene.client(BOB, set("drain", Some("x")))), 2010);
     assert_ne!(error(scene.client(0, set("drain", None))), 0);
-    assert_eq!(error(scene.client(0, set("resume", None))), 2028, "already idle");
+    assert_eq!(error(scene.client(0, set("resume", None))), 2180, "already idle");
     assert_eq!(error(scene.client(0, set("drain", Some("x")))), 0);
     assert_eq!(error(scene.client(0, set("resume", None))), 0);
     assert!(scene.cluster.nodes.get(0).unwrap().is_usable());
@@ -323,7 +323,7 @@ fn unchecked_submit(scene: &Scene) -> muster_proto::durable::Batch {
     muster_proto::durable::Batch {
         stamp_ms: scene.now_ms,
         time_corrections: 0,
-        feature_level: 1,
+        feature_level: FEATURE_LEVEL_MAX,
         generation: 1,
         commands: vec![command],
     }
@@ -334,7 +334,13 @@ fn a_store_is_admitted_once_and_a_retired_one_never_again() {
     let mut scene = Scene::founded();
     let admit = |store: u8| {
         let store_id = vec![store; 16].into();
-        Body::AdmitReplica(AdmitReplica { name: "c".into(), address: "c:1".into(), store_id, ..Default::default() })
+        Body::AdmitReplica(AdmitReplica {
+            name: "c".into(),
+            address: "c:1".into(),
+            store_id,
+            feature_level: FEATURE_LEVEL_MAX,
+            ..Default::default()
+        })
     };
     let id = |outcome: Outcome| match outcome {
         Outcome::Done(answer) => answer.replica,
@@ -350,7 +356,7 @@ fn a_store_is_admitted_once_and_a_retired_one_never_again() {
 
 #[test]
 fn a_feature_level_is_raised_once_every_replica_knows_it_and_never_falls() {
-    let mut scene = Scene::founded();
+    let mut scene = Scene::founded_at(1, CONF);
     scene.cluster = std::mem::take(&mut scene.cluster).of_level(2);
     let admit = |name: &str, store: u8, feature_level| {
         let (name, store_id) = (name.to_owned(), vec![store; 16].into());

@@ -207,7 +207,7 @@ fn slurms_way_proves_a_lost_node_dead_at_once_and_says_that_it_is_unsafe() {
 
 #[test]
 fn below_its_feature_level_nothing_of_this_is_stored() {
-    let mut scene = Scene::up();
+    let mut scene = Scene::up_at(Feature::ProofOfDeath.level() - 1, CONF);
     let Outcome::Rejected(answer) = configure(&mut scene, LEASE) else { panic!("an older replica cannot read that") };
     assert!(answer.message.contains("feature level 2"), "{}", answer.message);
     keep(&mut scene, 0, "boot-1", LEASE_MS, Vec::new());

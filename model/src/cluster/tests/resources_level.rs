@@ -4,8 +4,8 @@ use muster_dialect::errno::{self, SlurmError};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::change_resources::How;
 use muster_proto::durable::{
-    ApplyConfig, CancelJobs, ChangeResources, CreateStep, JobSpec, JobTarget, RaiseFeatureLevel, RequeueJob, StepSpec,
-    UpdateNode, command::Body,
+    ApplyConfig, CancelJobs, ChangeResources, CreateStep, JobSpec, JobTarget, RequeueJob, StepSpec, UpdateNode,
+    command::Body,
 };
 
 use super::accounting::change;
@@ -15,9 +15,7 @@ use crate::cluster::*;
 const LEVEL: u32 = Feature::StepPorts.level();
 
 fn at_level(level: u32, lines: &str) -> Scene {
-    let mut scene = Scene::up_with(&format!("{CONF}{lines}"));
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
-    scene
+    Scene::up_at(level, &format!("{CONF}{lines}"))
 }
 
 fn result(outcome: Outcome) -> Result<u32, SlurmError> {
@@ -41,7 +39,7 @@ fn ports(scene: &mut Scene, sluid: u64, port_count: Option<u32>) -> Result<Strin
 #[test]
 fn steps_on_one_node_never_share_a_port() {
     let lines = "MpiParams=ports=100-103\n";
-    let mut scene = at_level(LEVEL, lines);
+    let mut scene = at_level(FEATURE_LEVEL_MAX, lines);
     let [one, other, elsewhere] = [(0, 1), (0, 2), (1, 1)].map(|place| scene.run(salloc(1), &[place]));
     let mut taken = [ports(&mut scene, one, None).unwrap(), ports(&mut scene, other, Some(2)).unwrap()];
     taken.sort();
@@ -66,7 +64,10 @@ fn a_step_runs_on_all_nodes_that_it_names() {
         let sluid = scene.run(salloc(2), &[(0, 1), (1, 1)]);
         step(&mut scene, sluid, StepSpec { nodes: "n[1-2]".into(), min_nodes: 1, max_nodes: 1, ..StepSpec::default() })
     };
-    assert_eq!([LEVEL - 1, LEVEL].map(is_made), [Ok(0), Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE)]);
+    assert_eq!(
+        [LEVEL - 1, FEATURE_LEVEL_MAX].map(is_made),
+        [Ok(0), Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE)]
+    );
 }
 
 #[test]
@@ -77,14 +78,14 @@ fn a_run_remembers_the_node_that_failed() {
         scene.lose(1);
         scene.job(sluid).newest_attempt().unwrap().failed_node.clone()
     };
-    assert_eq!([LEVEL - 1, LEVEL].map(failed), ["", "n2"]);
+    assert_eq!([LEVEL - 1, FEATURE_LEVEL_MAX].map(failed), ["", "n2"]);
 }
 
 #[test]
 fn an_expedited_job_is_first_after_a_failure_and_not_after_its_own_request() {
     let expedited = || JobSpec { expedite: true, requeue: Some(true), ..batch() };
-    assert_eq!(result(at_level(LEVEL, "").try_submit(expedited())), Err(errno::ESLURM_NOT_SUPPORTED));
-    let mut scene = at_level(LEVEL, "SlurmctldParameters=enable_expedited_requeue\n");
+    assert_eq!(result(Scene::up().try_submit(expedited())), Err(errno::ESLURM_NOT_SUPPORTED));
+    let mut scene = at_level(FEATURE_LEVEL_MAX, "SlurmctldParameters=enable_expedited_requeue\n");
     let older = scene.submit(batch());
     let (failing, asking) = (scene.run(expedited(), &[(0, 1)]), scene.run(expedited(), &[(1, 1)]));
     scene.register(0, "boot-2", 1);
@@ -93,13 +94,13 @@ fn an_expedited_job_is_first_after_a_failure_and_not_after_its_own_request() {
     scene.released(asking, 1);
     let rows = [failing, asking].map(|sluid| &scene.job(sluid).row);
     assert_eq!(rows.map(|row| (row.restarts, row.expediting)), [(1, true), (1, false)]);
-    assert_eq!(scene.started_by_cycle(), [failing, older]);
+    assert_eq!(scene.started_by_cycle(), [failing, older, asking]);
     assert!(!scene.job(failing).row.priority_fixed, "a later requeue on request finds the usual priority");
 }
 
 #[test]
 fn only_an_administrator_cancels_with_a_comment() {
-    let mut scene = at_level(LEVEL, "");
+    let mut scene = Scene::up();
     let sluid = scene.submit(batch());
     let targets = vec![JobTarget { sluid, ..JobTarget::default() }];
     let cancel = Body::CancelJobs(CancelJobs { targets, admin_comment: Some("why".into()), ..CancelJobs::default() });
@@ -111,7 +112,7 @@ fn only_an_administrator_cancels_with_a_comment() {
 
 #[test]
 fn a_node_gives_out_fewer_devices_until_the_files_count_again() {
-    let mut scene = at_level(LEVEL, "");
+    let mut scene = Scene::up();
     let update = |scene: &mut Scene, gres: &str| {
         let update = UpdateNode { names: "n[1-2]".into(), gres: Some(gres.into()), ..UpdateNode::default() };
         result(scene.client(0, Body::UpdateNode(update)))
@@ -129,7 +130,7 @@ fn a_node_gives_out_fewer_devices_until_the_files_count_again() {
 
 #[test]
 fn jobs_get_the_part_of_a_servers_licenses_that_nobody_else_uses() {
-    let mut scene = at_level(LEVEL, "");
+    let mut scene = Scene::up();
     let resource = |how: How, settings: ChangeResources| {
         [Change::ChangeResources(ChangeResources { how: how.into(), licenses: vec!["Sim@flex".into()], ..settings })]
     };

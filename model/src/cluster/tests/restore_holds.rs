@@ -2,7 +2,7 @@
 
 use muster_proto::durable::adoption_row::Outcome as Adoption;
 use muster_proto::durable::{
-    BeginGeneration, EndCause, JobField, JobSpec, JobTarget, NodeAttempt, RaiseFeatureLevel, UpdateJob, command::Body,
+    BeginGeneration, EndCause, JobField, JobSpec, JobTarget, NodeAttempt, UpdateJob, command::Body,
 };
 
 use super::adoption::{found, report, result};
@@ -77,7 +77,9 @@ fn a_heterogeneous_job_is_not_listed_for_release_while_a_component_has_another_h
 
 #[test]
 fn a_generation_holds_nothing_without_the_flag_or_the_level() {
-    for (mut scene, holds_jobs) in [(newest_scene(), false), (Scene::up(), true)] {
+    for (mut scene, holds_jobs) in
+        [(newest_scene(), false), (Scene::up_at(Feature::RestoreHolds.level() - 1, CONF), true)]
+    {
         let frozen = scene.run(changed(batch(), |it| it.requeue = Some(true)), &[(0, 1)]);
         let waiting = scene.submit(batch());
         begin_generation(&mut scene, holds_jobs);
@@ -89,7 +91,7 @@ fn a_generation_holds_nothing_without_the_flag_or_the_level() {
 
 #[test]
 fn the_jobs_of_a_snapshot_are_held_at_any_level() {
-    let mut scene = Scene::up();
+    let mut scene = Scene::up_at(Feature::RestoreHolds.level() - 1, CONF);
     let waiting = scene.submit(batch());
     let mut snapshot = scene.reloaded();
     let mut changes = Changes::default();
@@ -184,8 +186,7 @@ fn a_deadline_does_not_end_a_job_whose_result_is_lost_until_it_is_released() {
 
 #[test]
 fn at_level_13_such_a_run_gets_the_ordinary_hold() {
-    let mut scene = Scene::up();
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: 13 }));
+    let mut scene = Scene::up_at(13, CONF);
     let sluid = scene.run(changed(batch(), |it| it.requeue = Some(true)), &[(0, 1)]);
     begin_generation(&mut scene, true);
     scene.register(0, "boot-2", 1);

@@ -1,7 +1,7 @@
 //! When a run stores what its listings take from the configuration.
 
 use muster_proto::durable::{
-    ApplyConfig, JobField, JobRow, JobTarget, RaiseFeatureLevel, RequeueJob, RunValues, UpdateJob, command::Body,
+    ApplyConfig, JobField, JobRow, JobTarget, RequeueJob, RunValues, UpdateJob, command::Body,
 };
 use prost::Message;
 
@@ -13,9 +13,7 @@ fn site(default_mib: u64) -> String {
 }
 
 fn scene_at(conf: &str, level: u32) -> Scene {
-    let mut scene = Scene::up_with(conf);
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
-    scene
+    Scene::up_at(level, conf)
 }
 
 fn reconfigure(scene: &mut Scene, conf: &str) {

@@ -1,8 +1,8 @@
 //! The result and the charge of a run whose nodes were silent. `SlurmdTimeout` is 300 s.
 
 use muster_proto::durable::{
-    EndAllocation, ExpireJobs, JobKind, JobSpec, LimitKind, NameListChange, PutReservation, RaiseFeatureLevel,
-    SuspectNode, UpdateNode, command::Body,
+    EndAllocation, ExpireJobs, JobKind, JobSpec, LimitKind, NameListChange, PutReservation, SuspectNode, UpdateNode,
+    command::Body,
 };
 
 use super::accounting::{account, change, users};
@@ -15,8 +15,7 @@ const SITE: &str = "AccountingStorageType=accounting_storage/slurmdbd\nPriorityD
 const HOUR_MS: u64 = 3_600_000;
 
 fn site(level: u32, more: &str) -> Scene {
-    let mut scene = Scene::up_with(&format!("{SITE}{more}{CONF}"));
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }));
+    let mut scene = Scene::up_at(level, &format!("{SITE}{more}{CONF}"));
     change(&mut scene, 0, [account("physics", ""), users("alice", "physics")]).unwrap();
     scene
 }

@@ -29,7 +29,7 @@ fn after(kind: Kind, job_ids: impl IntoIterator<Item = u32>) -> JobSpec {
 
 #[test]
 fn a_job_can_wait_for_5000_others() {
-    let mut scene = Scene::up();
+    let mut scene = Scene::up_at(Feature::LongDependencyLists.level() - 1, CONF);
     scene.submit(batch());
     assert!(!is_accepted(&mut scene, after(Kind::AfterAny, 1..=1_001)));
     scene.raise_level();
@@ -61,7 +61,8 @@ fn first_share(scene: &Scene, sluid: u64) -> &muster_proto::durable::NodeAllocat
 #[test]
 fn a_gres_with_no_consume_chooses_nodes_and_is_not_used_up() {
     let conf = CONF.replace("GresTypes=gpu", "GresTypes=gpu,vram");
-    let mut scene = Scene::up_with(&conf.replace("Features=slow", "Gres=vram:no_consume:80G"));
+    let mut scene =
+        Scene::up_at(Feature::UncountedGres.level() - 1, &conf.replace("Features=slow", "Gres=vram:no_consume:80G"));
     let with = |gres: &str| small(|spec| spec.request.tres_per_node = gres.to_owned());
     assert!(!is_accepted(&mut scene, with("gres:vram:60G")));
     scene.raise_level();
@@ -184,7 +185,7 @@ fn the_script_runs_on_a_node_with_its_features_and_the_job_depends_on_that_node(
 #[test]
 fn a_job_runs_with_zero_of_an_unknown_license() {
     let asking = |text: &str| changed(small(|_| ()), |spec| spec.request.licenses = text.into());
-    let mut scene = Scene::up();
+    let mut scene = Scene::up_at(Feature::ZeroLicenses.level() - 1, CONF);
     assert!(!is_accepted(&mut scene, asking("nope:0")));
     scene.raise_level();
     assert!(!is_accepted(&mut scene, asking("nope:1")));
@@ -207,7 +208,7 @@ fn cancelled(scene: &mut Scene, spec: JobSpec) -> u64 {
 
 #[test]
 fn a_job_that_was_cancelled_while_it_waited_can_be_requeued() {
-    let mut scene = Scene::up();
+    let mut scene = Scene::up_at(Feature::CancelledKeepScripts.level() - 1, CONF);
     let early = cancelled(&mut scene, batch());
     scene.raise_level();
     assert!(!is_requeued(&mut scene, early));
@@ -277,7 +278,7 @@ fn a_job_that_immediate_gives_up_has_failed() {
         let sluid = cancelled(scene, small(|spec| spec.timing.immediate = immediate));
         scene.job(sluid).state()
     };
-    assert_eq!(state(&mut Scene::up(), true), JobState::Cancelled);
+    assert_eq!(state(&mut Scene::up_at(Feature::ImmediateFails.level() - 1, CONF), true), JobState::Cancelled);
     assert_eq!(state(&mut site(CONF), true), JobState::Failed);
     assert_eq!(state(&mut site(CONF), false), JobState::Cancelled);
 }

@@ -67,7 +67,7 @@ fn a_batch_that_was_stamped_before_does_not_move_time_and_its_request_is_valid()
     set_back(&mut scene);
     let body = Some(Body::SubmitJob(submission(job("alice", 1))));
     let commands = vec![Command { origin: Some(origin(0, Channel::Client)), request, body }];
-    let late = Batch { stamp_ms, time_corrections: 0, feature_level: 1, generation: 1, commands };
+    let late = Batch { stamp_ms, time_corrections: 0, feature_level: FEATURE_LEVEL_MAX, generation: 1, commands };
     let outcomes = scene.cluster.apply(0, &late, &mut Changes::default());
     assert!(matches!(&outcomes[..], [Outcome::Done(answer)] if answer.job_id != 0), "{outcomes:?}");
     assert_eq!(scene.cluster.now_ms(), scene.now_ms);

@@ -29,13 +29,16 @@ fn only_the_partition_shortens_it_on_idle_nodes() {
 #[test]
 fn a_deadline_cuts_a_default_limit_and_ends_a_job_that_asks_for_more() {
     let mut scene = Scene::up();
-    let deadline_ms = scene.now_ms + 330_000;
+    let deadline_ms = scene.now_ms + 630_000;
     let spec = |of| {
         changed(of, |it: &mut muster_proto::durable::JobSpec| {
             (it.timing.deadline_ms, it.policy.partitions) = (deadline_ms, "short".into())
         })
     };
     let (open, long) = (scene.submit(spec(batch())), scene.submit(spec(whole(1, 10))));
+    scene.later(300_000);
+    // Cluster time moves only with a command.
+    scene.register(0, "boot-1", 1);
     assert_eq!(scene.started_by_cycle(), [open]);
     assert_eq!((scene.job(open).time_limit_s(), scene.cluster.due(scene.now_ms, 10)), (Some(300), vec![long]));
 }

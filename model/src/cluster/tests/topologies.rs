@@ -3,8 +3,8 @@
 use muster_proto::durable::{Allocation, CommitPlan, JobSpec, Placement, Sharing, UpdateNode, command::Body};
 
 use super::updates::schedule;
-use crate::cluster::Outcome;
 use crate::cluster::testing::*;
+use crate::cluster::{Feature, Outcome};
 
 const YAML: &str = "- {topology: racks, block: {blocks: [{block: a, nodes: 'n[1-2]'}, {block: b, nodes: 'n[3-4]'}]}}
 - {topology: fabric, tree: {switches: [{switch: top, children: s1}, {switch: s1, nodes: 'n[1-4]'}]}}";
@@ -24,7 +24,7 @@ fn moves(scene: &mut Scene, names: &str, places: &str) -> bool {
 
 #[test]
 fn a_job_is_split_over_blocks_only_below_the_level_or_in_segments() {
-    let mut scene = Scene::up();
+    let mut scene = Scene::up_at(Feature::Topologies.level() - 1, CONF);
     scene.add_file("topology.yaml", YAML);
     let [first, second] = [2, 2].map(|nodes| scene.submit(on_nodes(nodes)));
     assert_eq!(scene.place(first, &[(1, 1), (2, 1)]), Ok(()));

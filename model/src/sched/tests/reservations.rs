@@ -2,12 +2,12 @@
 
 use muster_dialect::errno::SlurmError;
 use muster_proto::durable::{
-    AdvanceReservations, DeleteReservation, JobSpec, NameListChange, NextOccurrence, PutReservation, RaiseFeatureLevel,
+    AdvanceReservations, DeleteReservation, JobSpec, NameListChange, NextOccurrence, PutReservation,
     ReservationFlag as Flag, UpdatePartition, WantedDevices, command::Body, name_list_change::How,
 };
 
+use crate::cluster::Outcome;
 use crate::cluster::testing::{ALICE, BOB, CONF, Scene, batch, changed};
-use crate::cluster::{FEATURE_LEVEL_MAX, Outcome};
 use crate::sched::{Limits, Standing};
 
 const MINUTE_MS: u64 = 60_000;
@@ -39,9 +39,7 @@ fn update(name: &str) -> PutReservation {
 }
 
 fn up() -> Scene {
-    let mut scene = Scene::up_with(&CONF.replace("matlab:2", "matlab:4"));
-    scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: FEATURE_LEVEL_MAX }));
-    scene
+    Scene::up_with(&CONF.replace("matlab:2", "matlab:4"))
 }
 
 /// The job of a user with these nodes, a time limit in minutes, and a reservation.

@@ -1,7 +1,7 @@
 //! A node that has failed a launch and stays in service gets no job of that user for a while.
 
 use muster_dialect::state::Reason;
-use muster_proto::durable::{RaiseFeatureLevel, RecordRefused};
+use muster_proto::durable::RecordRefused;
 
 use super::automation::fail_all_epilogs;
 use super::*;
@@ -76,8 +76,7 @@ fn a_restart_does_not_wait_for_the_node_and_a_resume_ends_the_pause() {
 
 #[test]
 fn level_12_drains_a_node_that_fails_again_beyond_the_bound_but_never_the_last_one() {
-    let mut site = Site::at_first_level("");
-    site.scene.lead(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: 12 }));
+    let mut site = Site::at_level(12, "");
     let wide = site.start(plain(3));
     fail_all_epilogs(&mut site, wide);
     let mut drained = Vec::new();

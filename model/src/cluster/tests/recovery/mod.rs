@@ -31,18 +31,19 @@ struct Site {
 
 impl Site {
     fn new(lines: &str) -> Self {
-        let mut site = Self::at_first_level(lines);
-        site.scene.raise_level();
-        site
+        Self::at_level(FEATURE_LEVEL_MAX, lines)
     }
 
-    fn at_first_level(lines: &str) -> Self {
+    fn at_level(level: u32, lines: &str) -> Self {
         let words =
             if lines.contains("SlurmctldParameters") { "" } else { "SlurmctldParameters=enable_expedited_requeue\n" };
-        let mut scene = Scene::with(&format!(
-            "ClusterName=base\nSlurmctldHost=vm\nSelectType=select/cons_tres\nNodeName=n[1-{NODES}] CPUs=1\n\
+        let mut scene = Scene::founded_at(
+            level,
+            &format!(
+                "ClusterName=base\nSlurmctldHost=vm\nSelectType=select/cons_tres\nNodeName=n[1-{NODES}] CPUs=1\n\
              PartitionName=train Nodes=ALL Default=YES PriorityTier=2\nPartitionName=low Nodes=ALL\n{words}{lines}\n"
-        ));
+            ),
+        );
         for node in 0..NODES {
             scene.register(node, "boot-1", 1);
         }
