@@ -62,6 +62,10 @@ pub(crate) fn sentence(coded: Option<&CodedRefusal>, stored_text: &str) -> Strin
         (RefusalCode::NodeOfSlurm, [name]) => {
             format!("{name} belongs to Slurm, so Muster does not switch it on or off")
         }
+        (RefusalCode::NodeHasNotJoined, [name]) => format!(
+            "{name} has never registered, so Muster does not switch it off. Start muster-noded there, or run: scontrol \
+             power up {name}"
+        ),
         (RefusalCode::QosHasJobs, [cluster, qos, jobs @ ..]) => {
             let line = |[id, account, user]: &[String; 3]| {
                 format!("\n JobID = {id:<10} C = {cluster:<10} A = {account:<10} U = {user:<9} Q = {qos:<9}")

@@ -50,7 +50,7 @@ impl Cluster {
             match power.state() {
                 State::PoweringDown if has_passed(power.suspended_ms, times.suspend_timeout_s()) => due.off.push(index),
                 State::PoweringDown => {}
-                State::On if self.is_in_slurm(node) => {}
+                State::On if self.is_in_slurm(node) || self.is_unjoined(node) => {}
                 // After a restore it may run jobs that the state does not know yet.
                 State::On | State::PoweringUp if node.row.unreported && (self.awaits_nodes() || !wants_down(power)) => {
                 }

@@ -149,7 +149,7 @@ impl Cluster {
             && node.is_awake()
             && (!node.is_changing_features() || node.feature_stage() == Stage::Reboot)
             && node.allocations.keys().all(|sluid| self.job_awaits_reboot(*sluid, node.index()))
-            && (node.is_reachable() || self.controllers_reboot_program().is_some())
+            && (node.is_reachable() || (self.controllers_reboot_program().is_some() && !self.is_unjoined(node)))
     }
 
     fn is_reboot_late(&self, node: &Node, command: &AdvanceReboots, now_ms: u64) -> bool {

@@ -1,10 +1,12 @@
-//! Which nodes and job ids are Slurm's while a site moves in stages. Without `MetaRow.slurm_move`, none are.
+//! Which nodes and job ids are Slurm's while a site moves in stages. Without `MetaRow.slurm_move`, none are known to be,
+//! so a node that has never been Muster's is not switched off.
 
 use muster_dialect::errno;
 use muster_proto::durable::{RefusalCode, SlurmMove};
 use muster_proto::import::LEFT_TO_SLURM;
 
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::Node;
 
@@ -13,8 +15,11 @@ impl Node {
     pub fn is_in_slurm(&self, slurm_move: Option<SlurmMove>) -> bool {
         let Some(slurm_move) = slurm_move else { return false };
         let is_awaited = self.row.epoch == 0 && !slurm_move.is_over;
-        let is_given_back = self.row.drain && self.row.reason == LEFT_TO_SLURM && self.allocations.is_empty();
-        is_awaited || is_given_back
+        is_awaited || self.is_given_back()
+    }
+
+    fn is_given_back(&self) -> bool {
+        self.row.drain && self.row.reason == LEFT_TO_SLURM && self.allocations.is_empty()
     }
 }
 
@@ -23,9 +28,17 @@ impl Cluster {
         node.is_in_slurm(self.meta.slurm_move)
     }
 
-    /// During the move, a silent node may have gone back to Slurm with any reason.
+    /// During the move, a silent node may have gone back to Slurm with any reason. Nodes also move without an import.
     pub(crate) fn may_be_in_slurm(&self, node: &Node) -> bool {
-        self.is_in_slurm(node) || (node.row.not_responding && self.open_move().is_some())
+        let is_given_back = node.is_given_back() && self.has(Feature::UnjoinedNodesStayOn);
+        self.is_in_slurm(node) || is_given_back || (node.row.not_responding && self.open_move().is_some())
+    }
+
+    /// Whether the node has neither registered nor been switched on by Muster. Its machine may then work for another system,
+    /// so no program may switch it off or reboot it. The epoch does not tell, because a sleeping cloud node has one.
+    pub(crate) fn is_unjoined(&self, node: &Node) -> bool {
+        let has_registered = node.row.registered_ms != 0 || !node.row.boot_id.is_empty();
+        self.has(Feature::UnjoinedNodesStayOn) && !has_registered && node.power().resumed_ms == 0
     }
 
     pub(crate) fn require_own_node(&self, node: &Node) -> Result<(), Refusal> {

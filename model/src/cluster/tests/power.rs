@@ -301,7 +301,7 @@ fn a_cloud_node_starts_asleep_and_returns_as_another_machine() {
         advance(&mut scene, 30);
         assert_eq!(node(&scene, 2).row.node_addr, "");
     }
-    assert!(node(&scene, 0).is_usable(), "a node that never registered sleeps too, and can be resumed");
+    assert!(node(&scene, 0).is_awake(), "a node that never registered stays on");
 }
 
 #[test]

@@ -69,7 +69,10 @@ impl Cluster {
     }
 
     fn suspend_nodes(&mut self, nodes: &[u32], program: Option<&str>) {
-        let call = self.call_power(Kind::Suspend, program, nodes, PowerTimes::suspend_timeout_s);
+        // The scripts of clouds power down whole ranges, also nodes that have never been started.
+        let is_own = |index: &u32| self.nodes.get(*index).is_some_and(|node| !self.is_unjoined(node));
+        let own: Vec<u32> = nodes.iter().copied().filter(is_own).collect();
+        let call = self.call_power(Kind::Suspend, program, &own, PowerTimes::suspend_timeout_s);
         let (now, resets) = (self.now_ms(), self.has_parameter("idle_on_node_suspend"));
         for index in nodes {
             self.edit_node(*index, |row| {
@@ -188,6 +191,10 @@ impl Cluster {
 
     /// `scontrol update State=POWER_…`. The next `AdvancePower` acts on it.
     pub(crate) fn request_power(&mut self, index: u32, request: Request) {
+        // Such a node only counts as on because nothing is known of it.
+        if request == Request::Up && self.nodes.get(index).is_some_and(|it| it.is_awake() && self.is_unjoined(it)) {
+            self.power_off(index);
+        }
         self.edit_node(index, |row| {
             end_request(row);
             let power = row.power.get_or_insert_default();

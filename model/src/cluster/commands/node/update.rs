@@ -6,7 +6,9 @@ use muster_dialect::extra::NodeExtra;
 use muster_dialect::state::NodeUpdate;
 use muster_dialect::{errno, hostlist};
 use muster_proto::durable::power::{Request, State};
-use muster_proto::durable::{FaultKind, NodeBase, Origin, PartitionRow, ResumeAfter, UpdateNode, UpdatePartition};
+use muster_proto::durable::{
+    FaultKind, NodeBase, Origin, PartitionRow, RefusalCode, ResumeAfter, UpdateNode, UpdatePartition,
+};
 
 use super::gres::lowered_counts;
 use super::topology::{check_places, check_topology};
@@ -155,6 +157,10 @@ impl Cluster {
                     return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
                 }
                 self.require_own_node(node)?;
+                if wish != Some(NodeUpdate::PowerUp) && node.is_awake() && self.is_unjoined(node) {
+                    let code = RefusalCode::NodeHasNotJoined;
+                    return Err(Refusal::coded(errno::ESLURM_INVALID_NODE_STATE, code, [node.name()]));
+                }
                 row.base() != NodeBase::Future && !row.external
             }
         };
