@@ -10,6 +10,7 @@
 //! pki/replica/next/                the key of an authority that is prepared, and does not sign yet
 //! pki/replica/jwt.key              signs JSON web tokens
 //! pki/has_jwt_key                  empty; on every host of a cluster that has such a key
+//! adopted                          the slurm.conf that `muster adopt` has taken, and what the operator has accepted of it
 //! controller.state                 where the state of this host's controller is, once it is a member
 //! controller.root                  the settings that this host's controller acts on as root
 //! moved                            the name of this node, after `muster node move-in`
@@ -91,6 +92,11 @@ impl Home {
     /// The file that says that a move from Slurm has begun, and has not finished.
     pub fn moving(&self) -> PathBuf {
         self.0.join("moving")
+    }
+
+    /// The record of `muster adopt`.
+    pub fn adopted(&self) -> PathBuf {
+        self.0.join("adopted")
     }
 
     /// slurm.conf of the copy.
@@ -225,7 +231,7 @@ impl Home {
             let mode = if is_script { 0o755 } else { 0o644 };
             changed |= replace_file(&path, text, mode, None)?;
             // An older release has stored a prolog like any other file.
-            if is_script {
+            if is_script && fs::metadata(&path)?.mode() & 0o777 == 0o644 {
                 fs::set_permissions(&path, Permissions::from_mode(mode))?;
             }
         }

@@ -12,7 +12,7 @@ start_bench_cluster() {
   serve_api $((port + 2 + NODES))
   start_munged || exit 1
   for ((i = 1; i <= CONTROLLERS; i++)); do start_controller "c$i"; done
-  muster init >"$DIR/log/init.out" 2>&1 || fail "muster init: $(cat "$DIR/log/init.out")"
+  init_cluster >"$DIR/log/init.out" 2>&1 || fail "muster init: $(cat "$DIR/log/init.out")"
   for ((i = 1; i <= NODES; i++)); do start_node "n$i"; done
   until_true 30 "the replicas" all_vote || exit 1
   until_true 30 "the nodes" all_idle || exit 1

@@ -91,7 +91,7 @@ CONF
       echo "NodeName=s[1-$simulated] NodeAddr=127.0.0.1 Port=9 CPUs=64 Boards=1 SocketsPerBoard=1 CoresPerSocket=64 ThreadsPerCore=1 RealMemory=20000 State=UNKNOWN"
       echo "PartitionName=crowd Nodes=s[1-$simulated] MaxTime=INFINITE State=UP"
     fi
-    [ "${MUSTER_DEMO_TLS:-yes}" != yes ] || tls_lines
+    if [ "${MUSTER_DEMO_TLS:-yes}" = yes ]; then tls_lines; else echo TLSType=tls/none; fi
   } >"$DIR/etc/slurm.conf"
   [ "${MUSTER_DEMO_TLS:-yes}" = yes ] || return 0
   make_certificates
@@ -117,6 +117,12 @@ make_certificates() {
 link_commands() {
   local name
   for name in "${COMMAND_NAMES[@]}"; do ln -sf muster "$BIN/$name"; done
+}
+
+# init_cluster [PREFIX]...: `muster init` after the PREFIX. Tests have settings without effect on purpose, so it accepts them.
+# The programs of 0.6.0 ask nothing, and lack the option.
+init_cluster() {
+  if [[ $(muster init --help) == *--force* ]]; then "$@" muster init --force; else "$@" muster init; fi
 }
 
 leader() { muster status | awk '/leader/ { print $1; exit }'; }

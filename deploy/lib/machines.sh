@@ -47,7 +47,7 @@ start_machines() {
   (umask 077 && echo secret >"$DIR/etc/bmc.key")
   make_certificates && start_munged || return 1
   for i in 1 2 3; do start_controller "c$i"; done
-  muster init >"$DIR/log/init.out" 2>&1 || { cat "$DIR/log/init.out" >&2 && return 1; }
+  init_cluster >"$DIR/log/init.out" 2>&1 || { cat "$DIR/log/init.out" >&2 && return 1; }
   for ((i = 1; i <= count; i++)); do
     make_machine "$i"
     [[ $* != *fence_ipmilan* ]] || start_bmc "$i"

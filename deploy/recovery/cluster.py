@@ -25,8 +25,10 @@ def configure(setting: Setting, lanes: list[Lane]) -> None:
     }
     if not setting.is_muster:
         files["cgroup.conf"] = ["CgroupPlugin=disabled"]
-    elif setting.profile != "default":
-        files["fence.conf"] = fence_lines(setting, lanes)
+    else:
+        files["slurm.conf"].append("TLSType=tls/none")
+        if setting.profile != "default":
+            files["fence.conf"] = fence_lines(setting, lanes)
     for name, lines in files.items():
         (folder / "etc" / name).write_text("\n".join(lines) + "\n")
     shutil.copy(Path(__file__).with_name("train.py"), folder / "etc")

@@ -37,6 +37,7 @@ expect_in_manual security 'Set up TLS with files' 'muster pki issue all'
 must muster pki init --dir "$DIR/pki"
 sed -n 's/^muster: *TLS/TLS/p' <<<"$ERR" >tls-lines
 must muster pki issue all --dir "$DIR/pki"
+sed -i /^TLSType=/d "$SLURM_CONF"
 cat tls-lines >>"$SLURM_CONF"
 kill_daemons c1 c2 c3
 start_again c1 c2 c3

@@ -32,9 +32,11 @@ start_beta() {
   if [ -n "${BETA_TLS:-}" ]; then
     beta muster pki init --dir "$DIR/beta/pki" 2>&1 | sed -n 's/^muster: *TLS/TLS/p' >>"$BETA_CONF"
     beta muster pki issue all --dir "$DIR/beta/pki" 2>/dev/null
+  else
+    echo TLSType=tls/none >>"$BETA_CONF"
   fi
   for name in "${CONTROLLERS[@]}"; do start_beta_controller "d${name#c}"; done
-  beta muster init >"$DIR/log/init-beta.out" 2>&1 || fail "a second cluster" "$(cat "$DIR"/log/{init-beta,d1}.out)"
+  init_cluster beta >"$DIR/log/init-beta.out" 2>&1 || fail "a second cluster" "$(cat "$DIR"/log/{init-beta,d1}.out)"
   for name in b1 b2; do start "$name" "$BIN/muster-noded" -D -f "$BETA_CONF" -N "$name"; done
   until_true 60 "the nodes of beta" beta are_all_idle || exit 1
   until_true 60 "the controllers of beta" beta do_all_vote || exit 1

@@ -5,7 +5,7 @@
 CONTROLLERS=(c1)
 make_directory
 add_users
-write_site plain
+write_site plain TLSType=tls/none
 ip link set lo up
 start_munged || exit 1
 start_controller c1

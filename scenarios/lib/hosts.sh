@@ -38,7 +38,7 @@ on() {
 # found_cluster: `muster init` on c1, and `muster join` on the other controllers. Sets FOR_CONTROLLERS and FOR_NODES.
 found_cluster() {
   local name
-  must on c1 muster init
+  must init_cluster on c1
   { read -r FOR_CONTROLLERS && read -r FOR_NODES; } < <(sed -n 's/^  muster join //p' <<<"$OUT") || fail "join lines" "$OUT"
   for name in "${CONTROLLERS[@]:1}"; do
     must on "$name" muster join "$FOR_CONTROLLERS"

@@ -23,11 +23,12 @@ start_site() {
   write_site "$@"
   if declare -F write_site_files >/dev/null; then write_site_files; fi
   if uses_tls; then make_certificates || exit 1; fi
+  grep -qs '^TLSType=' "$SLURM_CONF" "$DIR/etc/$1.conf" || echo TLSType=tls/none >>"$SLURM_CONF"
   ip link set lo up
   start_munged || exit 1
   copy_empty_rows "$1"
   for name in "${CONTROLLERS[@]}"; do start_controller "$name"; done
-  muster init >"$DIR/log/init.out" 2>&1 || fail "a cluster" "$(cat "$DIR"/log/{init,c1}.out)"
+  init_cluster >"$DIR/log/init.out" 2>&1 || fail "a cluster" "$(cat "$DIR"/log/{init,c1}.out)"
   for name in $(sinfo -ahN -o %N | sort -u); do
     mkdir -m 1777 "$DIR/tmp/$name"
     start_node "$name"

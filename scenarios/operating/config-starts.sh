@@ -7,6 +7,9 @@ export SCENARIO_CONTROLLERS=c1
 . "$SCENARIOS/lib/outages.sh"
 unset SCENARIO_KILL_LEADER
 start_site plain
+# The line of a host's own file would override that of a stored version.
+sed -i /^TLSType=/d "$SLURM_CONF"
+must scontrol reconfigure
 
 # copy_with LINE...: a copy of the files in ./new.
 copy_with() { rm -rf new && cp -r "$DIR/etc" new && printf '%s\n' "$@" >>new/slurm.conf; }
@@ -19,7 +22,7 @@ await_stored() {
 }
 restart_controller() { kill_daemons c1 && start_controller c1; }
 # roll_back VERSION: the number that the rollback gets.
-roll_back() { await 30 "*version $1 is in force*" sh -c 'muster config rollback 1 2>&1'; }
+roll_back() { await 30 "*version $1 is in force*" sh -c 'muster config rollback 2 2>&1'; }
 expect_refused() {
   local command
   for command in 'config check' 'config apply' adopt; do
@@ -57,7 +60,7 @@ must muster config apply new/slurm.conf
 await_stored muster_replica_port=7100 n4
 restart_controller
 restart_node n4
-roll_back 3
+roll_back 4
 for name in c1 n4; do await 20 '*cannot listen on *:710[01]*' cat "$DIR/log/$name.out"; done
 must srun -w n4 true
 
@@ -75,7 +78,7 @@ restart_node n3
 await 30 '*c1: AuthType or TLSType, for *ca.pem*' muster doctor --no-jobs
 await 30 '*c1 serves only administrators*ca.pem*' as alice sinfo
 await 30 '*cannot open SlurmdLogFile*ca.pem*keeps the authentication and TLS*' cat "$DIR/log/n3.out"
-roll_back 5
+roll_back 6
 await 30 n3 as alice srun -w n3 printenv SLURMD_NODENAME
 
 # A stored auth/none is not used off loopback: munge still serves. The stored port for clients is in use too.
@@ -85,4 +88,4 @@ await_stored auth/none n3
 restart_controller
 await 30 '*c1: AuthType or TLSType, for *192.0.2.1*' muster doctor --no-jobs
 must as alice sinfo
-roll_back 7
+roll_back 8

@@ -5,7 +5,7 @@
 [ -e /proc/net/if_inet6 ] || { echo "it needs IPv6" && exit 77; }
 make_directory
 add_users
-write_site plain
+write_site plain TLSType=tls/none
 sed -i 's/(127.0.0.\([0-9]\))/(fd00::\1)/; s/NodeAddr=127.0.0.1/NodeAddr=fd00::11/' "$SLURM_CONF" "$DIR/etc/plain.conf"
 ip link set lo up
 for i in 1 2 3 11; do ip address add "fd00::$i/128" dev lo nodad; done

@@ -13,6 +13,7 @@ ClusterName=scope
 SlurmctldHost=n1(127.0.0.1)
 SlurmUser=root
 AuthType=auth/none
+TLSType=tls/none
 StateSaveLocation=/tmp/state
 SlurmdSpoolDir=/tmp/spool
 ProctrackType=proctrack/cgroup

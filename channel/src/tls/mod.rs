@@ -48,7 +48,7 @@ pub use parameters::{Migration, TlsWords};
 pub(crate) use pinned::PinnedNet;
 pub use protection::{Protected, ProtectedDaemon, Protection};
 pub use provider::crypto_provider;
-pub use site::TlsSite;
+pub use site::{NO_CERTIFICATES_ADVICE, TlsSite};
 pub use trust_file::TrustFile;
 pub use web_certificate::WebCertificate;
 

@@ -16,6 +16,13 @@ use crate::peers::identity::{Identity, Role};
 use crate::peers::peer::Clients;
 use crate::platform::Platform;
 
+/// Both ways on, if a cluster is to be founded on a controller without certificates.
+pub const NO_CERTIFICATES_ADVICE: &str = "Do one of these:\n\
+    - Make a CA: on the controller's host, run \"muster init --prepare\", start or restart muster-controller, and run \
+    \"muster init\" again. A user other than root sets MUSTER_HOME to a folder for the keys.\n\
+    - Do without TLS: write TLSType=tls/none into slurm.conf. Then any user of that host can pose as the controller while \
+    it is down.";
+
 /// The settings of slurm.conf that matter here, and who may own the files.
 #[derive(Clone, Copy, Debug)]
 pub struct TlsSite<'a> {

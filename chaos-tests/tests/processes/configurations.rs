@@ -36,7 +36,8 @@ fn the_file_of_2012_starts_a_cluster_of_one_node_with_whole_nodes_and_without_ac
     site.write("old.conf", &old_file());
     let (port, node_port) = (free_ports(1), free_ports(1));
     // Commands have no option for the port, so they get a copy of the file with another one.
-    site.write("slurm.conf", &old_file().replace("SlurmctldPort=6817", &format!("SlurmctldPort={port}")));
+    let changed = format!("SlurmctldPort={port}\nTLSType=tls/none");
+    site.write("slurm.conf", &old_file().replace("SlurmctldPort=6817", &changed));
     fs::set_permissions(site.path("state"), fs::Permissions::from_mode(0o777)).expect("it is ours");
     fs::set_permissions(site.path("log"), fs::Permissions::from_mode(0o777)).expect("it is ours");
     let at = |name: &str| site.path(name).display().to_string();

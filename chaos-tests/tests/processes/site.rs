@@ -71,7 +71,7 @@ impl Site {
     /// Runs `muster init`, and waits until `controllers` vote.
     pub(crate) fn found(&self, controllers: usize) {
         let leads = || self.try_run("muster", &["status"]).is_ok();
-        eventually("the cluster is founded", || self.try_run("muster", &["init"]).is_ok() || leads());
+        eventually("the cluster is founded", || self.try_run("muster", &["init", "--force"]).is_ok() || leads());
         eventually("every controller votes", || self.voters() == controllers);
     }
 
@@ -219,7 +219,7 @@ impl Site {
             format!("SlurmUser={user}\nSlurmdUser={user}\n")
         };
         let text = format!(
-            "ClusterName=proc\n{hosts}{user}{more}SlurmctldPort={port}\n\
+            "ClusterName=proc\n{hosts}{user}{more}TLSType=tls/none\nSlurmctldPort={port}\n\
              SlurmctldParameters=muster_replica_port={replica_port}\n\
              StateSaveLocation={dir}/state\nSlurmdSpoolDir={dir}/{spool}/%n\nSlurmdPidFile={dir}/log/{spool}-%n.pid\n\
              SelectType=select/cons_tres\nSelectTypeParameters=CR_Core\nProctrackType=proctrack/linuxproc\n\

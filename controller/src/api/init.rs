@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muster_channel::tls::NO_CERTIFICATES_ADVICE;
 use muster_dialect::errno;
 use muster_proto::durable::{AdmitReplica, Batch, ConfigFiles, FoundCluster, Origin, command};
 use muster_proto::wire::{InitCluster, Joined, reply};
@@ -10,6 +11,7 @@ use muster_raft_store::Identity;
 use super::call::ApiResult;
 use super::change::answer_of;
 use super::reconfigure::check;
+use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::join::start_replica;
 use crate::propose::leader_command;
@@ -47,6 +49,7 @@ async fn found_once(
         return Err(Refusal::with(errno::ESLURM_ALREADY_DONE, "this controller belongs to a cluster already"));
     }
     check(&files(controller, &request), controller)?;
+    check_tls(controller, &files(controller, &request))?;
     super::extensions::check(controller, &files(controller, &request), true).await?;
     let identity = Identity {
         cluster_id,
@@ -60,6 +63,18 @@ async fn found_once(
     finish(controller, &member, origin, request).await?;
     controller.set_member(member.clone());
     Ok(joined(&member))
+}
+
+/// Without TLS, nodes believe whoever listens on a controller's port. Only the site may choose that.
+fn check_tls(controller: &ControllerContext, files: &ConfigFiles) -> Result<(), Refusal> {
+    // Only the daemon takes its network from the files. A controller within a test is given one.
+    let is_daemon = controller.settings.try_start.is_some();
+    let is_turned_off = config::parse(files).config.is_some_and(|config| config.tls_type == "tls/none");
+    if controller.uses_tls() || is_turned_off || !is_daemon {
+        return Ok(());
+    }
+    let why = format!("no cluster was created, because this controller runs without TLS. {NO_CERTIFICATES_ADVICE}");
+    Err(Refusal::with(errno::SLURM_ERROR, why))
 }
 
 /// The id that the client chose, or the id of its request, which a repeat has too.

@@ -93,7 +93,7 @@ fn configuration(directory: &Path) -> Result<String> {
     let (user, directory) = (String::from_utf8(Command::new("id").arg("-un").output()?.stdout)?, directory.display());
     Ok(format!(
         "SlurmctldHost=c1(127.0.0.1)\nSlurmctldPort={port}\nSlurmctldParameters=muster_replica_port={replica_port}\n\
-         SlurmUser={user}\nAuthType=auth/none\nSlurmctldDebug=error\nStateSaveLocation={directory}/state\n\
+         SlurmUser={user}\nAuthType=auth/none\nTLSType=tls/none\nSlurmctldDebug=error\nStateSaveLocation={directory}/state\n\
          SlurmctldPidFile={directory}/pid\n{}",
         include_str!("../../requests/site.conf")
     ))

@@ -2,15 +2,16 @@
 
 use std::time::{Duration, Instant};
 
-use muster_channel::ClientOptions;
+use muster_channel::tls::NO_CERTIFICATES_ADVICE;
+use muster_channel::{CallError, ClientOptions, Home};
 use muster_dialect::errno;
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_proto::wire::{InitCluster, ListReplicas, Ping, Pong, reply, request};
 
 use super::command_line::{Arguments, Subcommand, flag, valued};
 use super::joining::founder;
-use super::{REPORTER, print, told, with_configuration};
-use crate::connect::{Client, ONE_TRY, Reach, Refusal, Site, block_on, host_name};
+use super::{REPORTER, adopt, print, told, with_configuration};
+use crate::connect::{Client, ONE_TRY, Reach, Refusal, Site, block_on, host_name, wants_own_authority};
 use crate::request::new_config::read_proposal;
 
 /// How long a founded cluster may take until a leader serves.
@@ -23,11 +24,13 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("init", |it| wit
     .about("", "create the cluster that slurm.conf describes, and print how other hosts join")
     .options(&[
         valued("name", "NAME", "this host's name in SlurmctldHost, if it differs from the host name"),
-        flag("prepare", "without systemd: only create the CA. Then start muster-controller, and run muster init again"),
+        flag("prepare", "without the unit: only create the CA. Then start muster-controller, and run muster init again"),
+        adopt::FORCE,
     ])
     .details(
         "\
-Where muster-controller.service is installed, it first creates the cluster's certificate authority (CA) and starts the unit.",
+It makes the checks of muster adopt. Where muster-controller.service is installed, it then creates the cluster's certificate
+authority (CA) and starts the unit. No cluster is created without TLS, unless slurm.conf has TLSType=tls/none.",
     )];
 
 fn run(site: &Site, arguments: &Arguments<'_>) -> u8 {
@@ -35,14 +38,23 @@ fn run(site: &Site, arguments: &Arguments<'_>) -> u8 {
     let files = ConfigFiles {
         files: site.files.iter().map(|(path, text)| ConfigFile { path: path.clone(), text: text.clone() }).collect(),
     };
-    let errors = read_proposal(files.root()).errors();
+    let parsed = read_proposal(files.root());
+    let errors = parsed.errors();
     let is_founded = || site.reach(REPORTER).is_ok_and(|reach| block_on(founded(site, &reach)).is_some());
     if !errors.is_empty() && !is_founded() {
         return told(&format!("no cluster was created, because the files have errors:\n{}", errors.join("\n")));
     }
+    let accepted = match adopt::check_for_init(files.root(), &parsed, arguments.has("force")) {
+        Ok(accepted) => accepted,
+        Err(_) if is_founded() => Vec::new(),
+        Err(why) => return told(&format!("no cluster was created, because {why}")),
+    };
     if only_prepare {
+        if !accepted.is_empty() {
+            adopt::remember(files.root(), &accepted);
+        }
         return match founder::prepare(site, &files, name) {
-            Ok(true) => print("this host is prepared: start muster-controller, and run \"muster init\"\n"),
+            Ok(true) => print("this host is prepared: start or restart muster-controller, and run \"muster init\"\n"),
             Ok(false) => print("unchanged: this host or its cluster is not new\n"),
             Err(why) => told(&why),
         };
@@ -97,7 +109,11 @@ async fn found(site: &Site, reach: &Reach, files: ConfigFiles, own_name: &str) -
         {
             return Founding::Exists(Box::new(pong));
         }
-        return Founding::Reported(refusal.report(REPORTER, &format!("{controller} ({address}): {}", refusal.text)));
+        let mut text = format!("{controller} ({address}): {}", refusal.text);
+        if !matches!(error, CallError::Refused(_)) && wants_own_authority(site) {
+            text += &advice_without_answer(site);
+        }
+        return Founding::Reported(refusal.report(REPORTER, &text));
     }
     if !leads(&only).await {
         REPORTER.error(&format!(
@@ -107,6 +123,14 @@ async fn found(site: &Site, reach: &Reach, files: ConfigFiles, own_name: &str) -
         return Founding::Reported(1);
     }
     Founding::Reported(print(&format!("cluster {name} was created ({}); {controller} serves\n", hex::encode(&id))))
+}
+
+/// The next step if the controller cannot be reached, and the site leaves its certificates to this command.
+fn advice_without_answer(site: &Site) -> String {
+    if Home::of_host().has_authority_of(&site.config.cluster_name) {
+        return "\nStart muster-controller. If it has run since before this host had its CA, restart it".to_owned();
+    }
+    format!("\nIf the cluster exists, start its controllers. A new one needs TLS. {NO_CERTIFICATES_ADVICE}")
 }
 
 /// Any controller that belongs to a cluster already.

@@ -93,7 +93,14 @@ spec:
           projected:
             defaultMode: 0440
             sources:
-              - configMap: {name: {{ .Release.Name }}}
+              # muster init stops at a file that not all users can read. Only the key is secret.
+              - configMap:
+                  name: {{ .Release.Name }}
+                  items:
+                    - {key: slurm.conf, path: slurm.conf, mode: 0444}
+                    {{- range $name, $text := .Values.files }}
+                    - {key: {{ $name | quote }}, path: {{ $name | quote }}, mode: 0444}
+                    {{- end }}
               {{- with .Values.slurmKeySecret }}
               - secret: {name: {{ . }}}
               {{- end }}

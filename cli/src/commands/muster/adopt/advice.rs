@@ -18,9 +18,7 @@ pub(super) fn of(config: &Config, files: &[(String, String)]) -> Vec<String> {
         power_saving(config),
         calls_of_slurm(config, files.first().map_or("", |(root, _)| root).as_ref()),
         (!has_user).then(|| format!("SlurmUser={} does not exist on this host. Create the user.", config.slurm_user)),
-        (config.accounting_storage == AccountingStorage::Slurmdbd).then(|| {
-            "Accounts, limits and usage are in slurmdbd's database. Bring them with \"muster import slurm\".".to_owned()
-        }),
+        Some(import(config).to_owned()),
         config.signs_with_key().then(|| {
             "slurm.key and slurm.jwks are kept, and are not copied: each host needs them beside its own slurm.conf, or in \
              /etc/slurm. On login hosts, muster-sackd.service replaces sackd."
@@ -59,6 +57,14 @@ fn controllers(count: usize) -> Option<String> {
     }
 }
 
+fn import(config: &Config) -> &'static str {
+    if config.accounting_storage == AccountingStorage::Slurmdbd {
+        "Accounts, limits and usage are in slurmdbd's database. Bring them with \"muster import slurm\"."
+    } else {
+        "Bring Slurm's next job id, drains and reservations with \"muster import slurm\"."
+    }
+}
+
 /// The one default of the scheduler that differs from Slurm's.
 fn planned_starts(config: &Config) -> Option<String> {
     const WORD: &str = "bf_job_part_count_reserve";
@@ -76,11 +82,7 @@ fn power_saving(config: &Config) -> Option<String> {
     if !config.power.is_on() {
         return None;
     }
-    Some(
-        "Each system would switch off the nodes of the other. Add a node to Slurm's SuspendExcNodes before it moves. In \
-         Muster, comment out SuspendProgram and ResumeProgram until the first import."
-            .to_owned(),
-    )
+    Some("Slurm switches off drained nodes too. Add a node to Slurm's SuspendExcNodes before it moves.".to_owned())
 }
 
 /// Only the scripts that this host has can be searched.

@@ -39,7 +39,7 @@ async fn add_to_list(other: &DevCluster, processes: &mut Processes) -> Result<()
 async fn start_cluster(options: &Options, cluster: &DevCluster, processes: &mut Processes) -> Result<(), String> {
     (1..=options.controllers).try_for_each(|number| processes.start_controller(&format!("c{number}")))?;
     processes.progress.waits_for("the controller c1");
-    processes.run_patiently(&["init", "--name", "c1"]).await?;
+    processes.run_patiently(&["init", "--force", "--name", "c1"]).await?;
     let config = daemons::read_config(&cluster.folder)?;
     let nodes: Vec<String> = daemons::nodes(&config).map(|node| node.name).collect();
     for name in &nodes {

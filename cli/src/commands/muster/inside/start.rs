@@ -65,7 +65,7 @@ async fn found(layout: &Layout<'_>, folder: &Folder, processes: &mut Processes) 
             processes.start_controller(&controller.name)?;
         }
     }
-    processes.run_patiently(&["init", "--name", &layout.controllers[0].name]).await?;
+    processes.run_patiently(&["init", "--force", "--name", &layout.controllers[0].name]).await?;
     Ok(Setup { files, controllers })
 }
 

@@ -38,7 +38,9 @@ pub(in super::super) fn prepare(site: &Site, files: &ConfigFiles, name: &str) ->
         ));
     }
     let has_state = home.state_record().metadata().is_ok_and(|record| record.len() > 0);
-    if home.belongs_to(cluster) || has_state || exists_elsewhere(site)? {
+    // The site may have had TLSType=tls/none when this host was prepared.
+    let is_prepared = home.has_authority_of(cluster) || (home.belongs_to(cluster) && !wants_own_authority(site));
+    if is_prepared || has_state || exists_elsewhere(site)? {
         return Ok(false);
     }
     let controller = own_name(site, name)?;
@@ -115,7 +117,9 @@ pub(in super::super) fn invite(site: &Site) -> Result<(), String> {
         nodes.ttl_s / 3600,
         token::join_line(&for_nodes),
     ));
-    if site.config.node_of_host(&host_name()).is_none() || !unit::NODED.is_installed() {
+    // Without packages, no unit tells whether this host has the node daemon.
+    let may_have_noded = unit::NODED.is_installed() || !unit::CONTROLLER.is_installed();
+    if site.config.node_of_host(&host_name()).is_none() || !may_have_noded {
         return join::start_renewal();
     }
     join::join(&for_nodes, "", true).map(|line| REPORTER.info(&line))
