@@ -98,7 +98,7 @@ def muster(controllers: int) -> Iterator[Site]:
             "MUSTER_DEMO_CONTROLLERS": str(controllers),
             "MUSTER_DEMO_CPUS": "8",
             "MUSTER_DEMO_PROFILE": os.environ.get("MUSTER_DEMO_PROFILE", "release"),
-            "MUSTER_DEMO_CONF": "AccountingStorageType=accounting_storage/slurmdbd",
+            "MUSTER_DEMO_CONF": "AccountingStorageType=accounting_storage/slurmdbd\nPrivateData=none",
         }
         site = Site(Path(folder), [f"c{number + 1}" for number in range(controllers)], variables)
         try:

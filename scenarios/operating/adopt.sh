@@ -40,6 +40,21 @@ rm site/{slurmdbd.conf,plugstack.conf}
 sed -i /MCSPlugin/d site/slurm.conf
 must muster adopt site --dry-run
 
+# Every host would get a private file, unless it is one of the controllers.
+chmod 600 site/{plain.conf,job_submit.lua}
+run muster adopt site --dry-run
+expect_match "1 plain.conf not all users can read this file.*" "$RC $(rows 'NOT ENFORCED')"
+[[ $(rows 'NOT ENFORCED') != *job_submit.lua* ]] || wrong "a script of the controllers counts as published"
+chmod 644 site/plain.conf
+
+# A site without slurmdbd keeps its next job id, also in a cluster without accounting.
+mkdir old
+printf '%s\n' 'ClusterName = old' 'NEXT_JOB_ID = 700' 'AccountingStorageType = (null)' >old/config
+echo 1714521600 >old/until
+: >old/queue
+must muster import slurm --from old --last
+expect 700 "$(conf NEXT_JOB_ID)" "the next job id"
+
 echo '- {topology: t, ring: {rings: []}}' >site/topology.yaml
 run muster config check site/slurm.conf
 expect_match "1 .*topology t: ring is not supported.*" "$RC $OUT"

@@ -45,13 +45,34 @@ echo '0 3 29 2 * true' >old/crontab-bob
 echo JobId=5017 >old/description-5017
 echo '#!/bin/sh' >old/script-5017
 
-must muster import slurm --from old --last --dry-run
+# stops TEXT [OPTION]...: the import changes nothing, and says this.
+stops() {
+  run muster import slurm --from old "${@:2}"
+  expect_part "$1" "$ERR" "the refusal"
+  expect '1 root' "$RC $(sacctmgr -nP show account format=account)$(drains)" "the cluster after the refusal"
+}
+
+# Nothing that the old site restricts is lost unless the operator names it.
+stops 'add PrivateData=none'
+printf '%s\n' StoragePass=secret PrivateData=jobs >"$DIR/etc/slurmdbd.conf"
+echo 'AccountingStorageEnforce = limits' >>old/config
+echo 'physics|alice||cpu=600' >old/runminutes
+sed -i 's/^low|/&Novel/' old/qos
+echo 'two words|||root|1||||||||||||||||||' >>old/associations
+LOST=main/AllowAccounts,reservation/my_res,reservation/stop
+stops "--accept AccountingStorageEnforce,Flags=Novel,MaxTRESRunMins=cpu,PrivateData,main/AllowAccounts,refused,${LOST#*,}"
+stops 'MaxTRESRunMins=cpu=600 of physics alice' --accept "$LOST,PrivateData"
+echo StoragePass=secret >"$DIR/etc/slurmdbd.conf"
+LOST+=,AccountingStorageEnforce,Flags=Novel,MaxTRESRunMins=cpu,refused
+stops reservation/stop --dry-run
+
+must muster import slurm --from old --accept "$LOST" --last --dry-run
 expect '' "$(drains; strigger --get; scrontab -u bob -l 2>/dev/null; find . -name 'slurm-jobs-*')" "after a dry run"
 
-must muster import slurm --from old
+must muster import slurm --from old --accept "$LOST"
 for part in 'NodeName=n1 Weight=7 # without Gres' 'PartitionName=main AllowAccounts=physics' 'n1 Reason=gone' 'SuspendExcNodes=m3,n1' \
   'part of the move: stop' '3, for job 5017' 'crontabs, until --last: bob' 'NOT be read: licenses' \
-  'NodeName=d1 CPUs=2' 'd1 Reason=disk' 'the reason slurm: k1' 'stays open until' 'get 0:9: 5011.batch' 'my res: Error'; do
+  'NodeName=d1 CPUs=2' 'd1 Reason=disk' 'the reason slurm: k1' 'stays open until' 'get 0:9: 5011.batch' 'as accepted: my res'; do
   expect_part "$part" "$OUT" "the summary"
 done
 expect 'm1 bad DIMM a=b / m2 fan' "$(drains)" "drains"
@@ -62,18 +83,15 @@ expect_part CoreCnt=5 "$(scontrol show reservation cores)"
 expect_part 'job 5017 belongs to Slurm' "$(words sbatch -d afterany:5017 --wrap true)"
 expect_part 'm[1-3]: left to Slurm' "$(muster doctor --no-jobs)"
 
-# Muster takes no space in a name, and the last import would fail over that.
-sed -i 's/my res/my_res/' old/reservations
-
 # m1 moves while it is broken, and only Muster has a drain of m2. The last import can be repeated.
 { node m1 IDLE+DRAIN muster && node m2 IDLE '' && node k1 IDLE+CLOUD ''; } >old/nodes
 must scontrol update NodeName=k1 State=DRAIN Reason=slurm
-must muster import slurm --from old --last
+must muster import slurm --from old --accept "$LOST" --last
 expect_part 'scontrol update NodeName=k1 State=RESUME' "$OUT" "a node that was left to Slurm"
 [[ $OUT != *'stays open'* ]] || wrong "the last import calls the move open"
 must scontrol update NodeName=k1 State=RESUME
 as alice cmp old/script-5017 slurm-jobs-*/alice/5017.sh || wrong "the script was not saved for its owner"
-must muster import slurm --from old --last
+must muster import slurm --from old --accept "$LOST" --last
 expect_match '.*--clear --id=1.*scrontab -u bob -r.*scancel --state=PENDING 5017.*' "$OUT" "the commands for Slurm"
 expect_part 'drains that only Muster has, kept: m2' "$OUT"
 expect 'm1 bad DIMM a=b / m2 fan' "$(drains)" "drains at the end"
@@ -82,5 +100,5 @@ must sbatch -d afterany:5017 --wrap true
 
 # A crontab that its owner has written in Muster stays.
 echo '0 4 29 2 * true' >old/crontab-bob
-run muster import slurm --from old --last
+run muster import slurm --from old --accept "$LOST" --last
 expect '1 0 3 29 2 * true' "$RC $(scrontab -u bob -l)" "another crontab"

@@ -6,7 +6,7 @@ HERE=$(dirname "$(readlink -f "$0")")
 . "$HERE/../lib/scenario.sh"
 . "$HERE/../lib/guides.sh"
 . "$HERE/old-site/questions.bash"
-start_site policy PriorityDecayHalfLife=0 PriorityUsageResetPeriod=NONE
+start_site policy PriorityDecayHalfLife=0 PriorityUsageResetPeriod=NONE PrivateData=none
 cp -r "$HERE/old-site/." "$WORK"
 # The reports end in May 2024. Counting the hours of the nodes since then would take most of this scenario's time.
 echo 1714521600 | tee first/until >later/until

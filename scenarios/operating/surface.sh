@@ -88,7 +88,7 @@ inside --job 1 --own-mem 1G true
 node move-in --token-file missing --name n9 --wait --force
 node move-back --wait
 manuals manuals
-init --name c1
+init --name c1 --force
 init --prepare
 status --json
 replica list --json
@@ -162,7 +162,7 @@ snapshot resume --why test
 import slurm --from missing --delete --dry-run
 import slurm --via false --bin missing --since now --export export
 import slurm --via false --cluster old
-import slurm --from missing --last
+import slurm --from missing --last --accept PrivateData
 env
 env --slurm
 simulate trace --json --conf site/slurm.conf --with KillWait=9 --html page

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/../lib/rest.sh"
 need cc python3
 JOBS=6000 API=/slurmdb/v0.0.45
-start_rest_site AccountingStorageType=accounting_storage/slurmdbd
+start_rest_site AccountingStorageType=accounting_storage/slurmdbd PrivateData=none
 PYTHONPATH=$SCENARIOS/../deploy/long-history python3 -Bc \
   "import jobs, pathlib; jobs.History($JOBS).start_export(pathlib.Path('export').resolve())" || fail "an export" "exit code $?"
 must muster import slurm --from export

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 export TZ=CET-1CEST,M3.5.0,M10.5.0/3
-start_rest_site AccountingStorageType=accounting_storage/slurmdbd AccountingStorageTRES=gres/gpu
+start_rest_site AccountingStorageType=accounting_storage/slurmdbd AccountingStorageTRES=gres/gpu PrivateData=none
 API=/muster/v1 ROOT=$(token root)
 cp -r "$SCENARIOS/operating/old-site/first" .
 echo 1714521600 >first/until

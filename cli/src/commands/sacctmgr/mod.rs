@@ -36,7 +36,7 @@ use muster_dialect::options::tables::SACCTMGR;
 use crate::connect::Site;
 use crate::listing::Notation;
 use crate::request::command_line;
-pub(crate) use load::{CHANGES_MAX, OldAccounts, OldRow, take_over};
+pub(crate) use load::{CHANGES_MAX, OldAccounts, OldRow, rehearse_take_over, take_over};
 pub(crate) use rehearsal::rehearse;
 use session::{Layout, Session};
 

@@ -1,8 +1,8 @@
 //! While a site moves in stages, the cluster leaves Slurm's job ids and nodes alone.
 
 use muster_proto::durable::{
-    DependencyTerm, Import, MoveStage, RebootNodes, RequestFence, UpdateNode, command::Body, dependency_term,
-    usage_subject,
+    AdvanceReboots, DependencyTerm, Import, ImportedUsage, MoveStage, RebootNodes, RequestFence, UpdateNode,
+    command::Body, dependency_term, usage_subject,
 };
 
 use super::power::calls_after;
@@ -75,14 +75,60 @@ fn a_node_of_slurm_is_not_suspended_rebooted_or_fenced() {
     scene.client(0, Body::RebootNodes(RebootNodes { names: "n[3-4]".into(), ..RebootNodes::default() }));
     assert!(scene.cluster.nodes.iter().all(|node| node.row.reboot.is_none()));
     import(&mut scene, 100, true);
-    assert_eq!(calls_after(&mut scene, 1), ["/s n[2,4]"]);
+    assert_eq!(calls_after(&mut scene, 1), ["/s n2"]);
 }
 
 #[test]
-fn without_an_import_the_reason_slurm_means_nothing() {
+fn without_an_import_no_node_is_suspended_that_has_not_joined_or_was_given_back() {
     let mut scene = site(POWER);
+    set(&mut scene, "n2", "DRAIN", "fan");
     set(&mut scene, "n3", "DRAIN", "slurm");
-    assert_eq!(calls_after(&mut scene, 100), ["/s n[1-4]"]);
+    assert_eq!(calls_after(&mut scene, 100), ["/s n[1-2]"]);
+    for state in ["POWER_DOWN", "POWER_DOWN_ASAP", "POWER_DOWN_FORCE"] {
+        let outcome = set(&mut scene, "n4", state, "why");
+        assert!(format!("{outcome:?}").contains("NodeHasNotJoined"), "{outcome:?}");
+    }
+    scene.register(3, "boot-1", 1);
+    assert_eq!(calls_after(&mut scene, 100), ["/s n4"]);
+}
+
+#[test]
+fn a_node_that_has_not_joined_can_be_switched_on_and_then_off() {
+    let mut scene = site(&format!("{POWER}ResumeFailProgram=/f\n"));
+    set(&mut scene, "n4", "POWER_UP", "why");
+    assert_eq!(calls_after(&mut scene, 0), ["/r n4"]);
+    assert_eq!(calls_after(&mut scene, 60), ["/f n4"]);
+    set(&mut scene, "n4", "POWER_DOWN", "why");
+    assert_eq!(calls_after(&mut scene, 0), ["/s n4"]);
+}
+
+#[test]
+fn suspend_program_gets_only_the_cloud_nodes_that_muster_has_started() {
+    let mut scene = Scene::with(&format!("{POWER}{CONF}").replace("slow State=UNKNOWN", "slow State=CLOUD"));
+    scene.raise_level();
+    set(&mut scene, "n3", "POWER_UP", "why");
+    assert_eq!(calls_after(&mut scene, 0), ["/r n3"]);
+    assert!(matches!(set(&mut scene, "n[3-4]", "POWER_DOWN_FORCE", "why"), Outcome::Done(_)));
+    assert_eq!(calls_after(&mut scene, 0), ["/s n3"]);
+    calls_after(&mut scene, 30);
+    assert!(scene.cluster.nodes.get(3).unwrap().is_usable());
+}
+
+#[test]
+fn a_controller_reboots_no_node_that_has_not_joined() {
+    let mut scene = site("RebootProgram=/b\nSlurmctldParameters=reboot_from_controller\n");
+    scene.client(0, Body::RebootNodes(RebootNodes { names: "n[3-4]".into(), ..RebootNodes::default() }));
+    scene.lead(Body::AdvanceReboots(AdvanceReboots::default()));
+    assert_eq!(calls_after(&mut scene, 0), ["/b n3"]);
+}
+
+#[test]
+fn a_cluster_without_accounting_takes_the_next_job_id_but_no_usage() {
+    let mut scene = Scene::with(CONF);
+    scene.raise_level();
+    assert_eq!(import(&mut scene, 100, true), 100);
+    let usages = vec![ImportedUsage::default()];
+    assert!(matches!(scene.client(0, Body::Import(Import { usages, ..Import::default() })), Outcome::Rejected(_)));
 }
 
 #[test]

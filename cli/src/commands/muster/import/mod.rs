@@ -11,6 +11,7 @@ mod differences;
 mod fields;
 mod history;
 mod last;
+mod losses;
 mod node_time;
 pub(super) mod nodes;
 mod options;
@@ -19,31 +20,32 @@ mod queue;
 mod recent;
 mod records;
 mod reservations;
+mod restrictions;
 mod run;
 mod shown;
 mod source;
 mod step;
 mod summary;
+mod survey;
 mod target;
 mod usage;
 mod windows;
 
-use muster_dialect::conf::AccountingStorage;
 use muster_proto::durable::{Import, MoveStage};
 
 use super::command_line::Arguments;
 use super::{print, told, with_site};
 use crate::commands::sacctmgr::{OldAccounts, take_over};
-use crate::connect::{Reach, Site, local};
+use crate::connect::{Site, local};
 use last::LastImport;
 use options::ImportOptions;
 pub(super) use options::SUBCOMMANDS;
-use query::{Query, with_comments};
+use query::Query;
 use queue::Queue;
 use recent::RecentJobs;
-use shown::Listings;
 use source::Source;
 use summary::Summary;
+use survey::Survey;
 use target::Target;
 
 /// A repeated import reads so far back before the end of the last one: records may reach slurmdbd late.
@@ -63,45 +65,89 @@ fn run(arguments: &Arguments<'_>) -> u8 {
         };
     }
     with_site(|site, reach| {
+        let target = Target { reach, dry_run: options.dry_run };
         let mut summary = Summary::default();
-        let result = import(site, reach, &source, &options, &mut summary);
+        let survey = check_cluster(site, &source).and_then(|()| Survey::make(site, &source, &target, &mut summary));
+        let survey = match survey {
+            Ok(survey) => survey,
+            Err(why) => return told(&why),
+        };
+        let checked = survey.losses.check(&options.accepted);
+        if !options.dry_run
+            && let Err(why) = &checked
+        {
+            return told(why);
+        }
+        let result = import(site, &source, &target, &survey, &options, &mut summary);
         let code = print(&summary.text(options.dry_run));
-        result.map_or_else(|why| told(&format!("{why}. The import can be repeated")), |()| code)
+        let result = result.map_err(|why| format!("{why}. The import can be repeated")).and(checked);
+        result.map_or_else(|why| told(&why), |()| code)
     })
+}
+
+fn check_cluster(site: &Site, source: &Source) -> Result<(), String> {
+    let name = source.cluster();
+    if site.all_clusters(super::REPORTER)?.iter().any(|it| it.is_other() && it.name().eq_ignore_ascii_case(name)) {
+        return Err(format!("these are the records of {name}, which is another cluster of this site: use --cluster"));
+    }
+    Ok(())
 }
 
 fn import(
     site: &Site,
-    reach: &Reach,
     source: &Source,
+    target: &Target,
+    survey: &Survey,
     options: &ImportOptions,
     summary: &mut Summary,
 ) -> Result<(), String> {
-    if site.config.accounting_storage != AccountingStorage::Slurmdbd {
-        return Err("this cluster keeps no accounts: set AccountingStorageType=accounting_storage/slurmdbd".to_owned());
+    let mut refused_changes = 0;
+    if let Some(accounts) = &survey.accounts {
+        refused_changes = import_accounts(site, accounts, options, summary)?;
     }
-    if site
-        .all_clusters(super::REPORTER)?
-        .iter()
-        .any(|it| it.is_other() && it.name().eq_ignore_ascii_case(source.cluster()))
-    {
-        return Err(format!(
-            "these are the records of {}, which is another cluster of this site: use --cluster",
-            source.cluster()
-        ));
+    // These come before the history, which can take hours.
+    note_stage(source, target, options.is_last, summary)?;
+    let refused_reservations = import_controller(source, target, survey, options, summary)?;
+    if source.has_database {
+        import_past(source, target, survey, options, summary)?;
     }
-    let target = Target { reach, dry_run: options.dry_run };
-    let imported_until_s = target.imported_until_s()?;
-    let taken = take_over(site, &old_accounts(source)?, options.delete, options.dry_run)?;
+    if refused_changes > survey.refused_changes {
+        return Err(format!("{refused_changes} changes of accounts, users and QOS were refused"));
+    }
+    if refused_reservations > 0 {
+        return Err("some reservations have not arrived: see FAILED. To do without one, name it in --accept".to_owned());
+    }
+    if options.is_last && summary.has_refusals {
+        return Err("some things have not arrived: see FAILED".to_owned());
+    }
+    Ok(())
+}
+
+/// Returns the number of changes that the cluster has refused.
+fn import_accounts(
+    site: &Site,
+    accounts: &OldAccounts,
+    options: &ImportOptions,
+    summary: &mut Summary,
+) -> Result<usize, String> {
+    let taken = take_over(site, accounts, options.delete, options.dry_run)?;
     summary.add("accounts, users and QOS", format!("{} changes", taken.changes));
     taken.left_out.into_iter().for_each(|(why, name)| summary.leave_out(why, name));
+    Ok(taken.refused)
+}
 
-    // These come before the history, which can take hours.
-    note_stage(source, &target, options.is_last, summary)?;
-    let mut recent = import_controller(source, &target, options.is_last, summary)?;
-
-    let since_s = options.since_s.unwrap_or(imported_until_s.saturating_sub(OVERLAP_S));
-    let jobs = history::import(source, &target, since_s, &mut recent, summary)?;
+/// Takes the jobs, the events of nodes, and the usage.
+fn import_past(
+    source: &Source,
+    target: &Target,
+    survey: &Survey,
+    options: &ImportOptions,
+    summary: &mut Summary,
+) -> Result<(), String> {
+    let recent_s = source.until_s.saturating_sub(OVERLAP_S);
+    let mut recent = RecentJobs::new(recent_s, &survey.nodes, &survey.partitions, &survey.licenses);
+    let since_s = options.since_s.unwrap_or(survey.imported_until_s.saturating_sub(OVERLAP_S));
+    let jobs = history::import(source, target, since_s, &mut recent, summary)?;
     recent.report(summary);
     let until = local(source.until_s * 1_000);
     summary.add("jobs", format!("{} new, {} known; they ended before {until}", jobs.new, jobs.read - jobs.new));
@@ -112,14 +158,8 @@ fn import(
     node_time::parts(&events, source.until_s)
         .try_for_each(|time| target.send(Import { node_time: Some(time), ..Import::default() }).map(drop))?;
 
-    let count = usage::import(&source.text(Query::Usage)?, &target)?;
+    let count = usage::import(&source.text(Query::Usage)?, target)?;
     summary.add("usage", format!("of {count} associations and QOS"));
-    if taken.refused > 0 {
-        return Err(format!("{} changes of accounts, users and QOS were refused", taken.refused));
-    }
-    if options.is_last && summary.has_refusals {
-        return Err("some things have not arrived: see FAILED".to_owned());
-    }
     Ok(())
 }
 
@@ -147,26 +187,24 @@ fn note_stage(source: &Source, target: &Target, is_last: bool, summary: &mut Sum
     Ok(())
 }
 
-/// Takes or names what the running slurmctld has. Returns the counter of jobs, which needs the same lists.
+/// Takes or names what the running slurmctld has. Returns the number of reservations that were lost without acceptance.
 fn import_controller(
     source: &Source,
     target: &Target,
-    is_last: bool,
+    survey: &Survey,
+    options: &ImportOptions,
     summary: &mut Summary,
-) -> Result<RecentJobs, String> {
-    let nodes = Listings::read(Query::Nodes, source, target, summary)?;
-    let partitions = Listings::read(Query::Partitions, source, target, summary)?;
-    let licenses = Listings::read(Query::Licenses, source, target, summary)?;
-    let reservations = Listings::read(Query::Reservations, source, target, summary)?;
-    differences::of_nodes(&nodes, summary);
-    differences::of_partitions(&partitions, summary);
-    differences::of_licenses(&licenses, summary);
-    nodes::import(&nodes, source, target, is_last, summary)?;
+) -> Result<usize, String> {
+    let is_last = options.is_last;
+    differences::of_nodes(&survey.nodes, summary);
+    differences::of_partitions(&survey.partitions, summary);
+    differences::of_licenses(&survey.licenses, summary);
+    nodes::import(&survey.nodes, source, target, is_last, summary)?;
 
     // A reservation can have a remote license, and a crontab can use both.
     let last = LastImport { source, target, is_due: is_last };
-    last.licenses(&licenses, summary);
-    reservations::import(&reservations, source.until_s, target, summary)?;
+    last.licenses(&survey.licenses, summary);
+    let refused = reservations::import(&survey.reservations, source.until_s, &options.accepted, target, summary)?;
     last.triggers(summary);
     let queue = Queue::read(source, summary);
     last.crontabs(&queue, summary);
@@ -176,17 +214,5 @@ fn import_controller(
     } else {
         queue.name_widest(summary);
     }
-    Ok(RecentJobs::new(source.until_s.saturating_sub(OVERLAP_S), &nodes, &partitions, &licenses))
-}
-
-fn old_accounts(source: &Source) -> Result<OldAccounts, String> {
-    let table = |query: Query| source.text(query).and_then(|text| query.trusted_rows(&text));
-    Ok(OldAccounts {
-        qos: table(Query::Qos)?,
-        associations: with_comments(table(Query::Associations)?, &table(Query::Comments)?),
-        accounts: table(Query::Accounts)?,
-        organizations: table(Query::Organizations)?,
-        users: table(Query::Users)?,
-        wckeys: table(Query::Wckeys)?,
-    })
+    Ok(refused)
 }

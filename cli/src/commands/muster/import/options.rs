@@ -26,6 +26,7 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("impor
             "TIME",
             "import only jobs that ended since then (default: all, or from a week before the last import)",
         ),
+        valued("accept", "NAMES", "go on although these limits and restrictions are lost. The import prints their names"),
         flag("delete", "delete accounts, associations and QOS that Slurm does not have"),
         flag("last", "end the move: also take crontabs, triggers and remote licenses, and save waiting jobs in a new folder here"),
         flag("dry-run", "change nothing, and print the summary"),
@@ -33,6 +34,7 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("impor
     .details(
         "\
 Takes over accounts, users, QOS, limits, usage, the history of jobs, drains and reservations. It only reads from Slurm.
+It changes nothing while it would lose a limit or a restriction that --accept does not name.
 Repeat it while nodes move: nothing counts twice. End with --last. Give --via or --bin, or else --from.",
     )];
 
@@ -47,6 +49,7 @@ pub(super) struct ImportOptions {
     pub(super) export: Option<PathBuf>,
     pub(super) from: Option<PathBuf>,
     pub(super) since_s: Option<u64>,
+    pub(super) accepted: Vec<String>,
     pub(super) delete: bool,
     pub(super) is_last: bool,
     pub(super) dry_run: bool,
@@ -61,6 +64,7 @@ impl ImportOptions {
             export: arguments.value("export").map(PathBuf::from),
             from: arguments.value("from").map(PathBuf::from),
             since_s: arguments.value("since").map(time_s).transpose()?,
+            accepted: arguments.value("accept").unwrap_or_default().split_terminator(',').map(str::to_owned).collect(),
             delete: arguments.has("delete"),
             is_last: arguments.has("last"),
             dry_run: arguments.has("dry-run"),
@@ -82,7 +86,9 @@ impl ImportOptions {
             Some(_) if has_commands || self.export.is_some() || self.since_s.is_some() => {
                 "--from excludes --via, --bin, --export and --since"
             }
-            _ if self.export.is_some() && (self.delete || self.dry_run) => "--export excludes --delete and --dry-run",
+            _ if self.export.is_some() && (self.delete || self.dry_run || !self.accepted.is_empty()) => {
+                "--export excludes --accept, --delete and --dry-run"
+            }
             _ => return None,
         })
     }

@@ -28,6 +28,8 @@ pub(super) enum Query {
     Queue,
     /// Of associations. Slurm has them since 23.02.
     Comments,
+    /// `MaxTRESRunMins` of associations, which older exports lack.
+    RunMinutes,
     Nodes,
     Partitions,
     Reservations,
@@ -73,7 +75,7 @@ impl Detail<'_> {
 }
 
 impl Query {
-    pub(super) const REQUIRED: [Self; 11] = [
+    pub(super) const REQUIRED: [Self; 16] = [
         Self::Config,
         Self::Qos,
         Self::Associations,
@@ -85,19 +87,20 @@ impl Query {
         Self::Events,
         Self::Queue,
         Self::Comments,
-    ];
-    /// Older exports lack these. The import continues without one, and says so.
-    pub(super) const OPTIONAL: [Self; 9] = [
+        Self::RunMinutes,
         Self::Nodes,
         Self::Partitions,
         Self::Reservations,
         Self::Licenses,
-        Self::Resources,
-        Self::Triggers,
-        Self::Owners,
-        Self::Descriptions,
-        Self::Reasons,
     ];
+    /// These have no restrictions. The import continues without one, and says so.
+    pub(super) const OPTIONAL: [Self; 5] =
+        [Self::Resources, Self::Triggers, Self::Owners, Self::Descriptions, Self::Reasons];
+
+    /// Whether only a site with slurmdbd can answer.
+    pub(super) fn needs_database(self) -> bool {
+        self == Self::Usage || !self.format().is_empty()
+    }
 
     /// Its file in an exported folder.
     pub(super) fn file(self) -> String {
@@ -112,6 +115,7 @@ impl Query {
             Self::Qos => show("qos"),
             Self::Associations => show(&format!("association cluster={cluster} WOPLimits WithRawQOSLevel")),
             Self::Comments => show(&format!("association cluster={cluster}")),
+            Self::RunMinutes => show(&format!("association cluster={cluster} WOPLimits")),
             Self::Accounts => show("account WithCoord"),
             Self::Organizations => show("account"),
             Self::Users => show(&format!("user cluster={cluster}")),
@@ -137,6 +141,7 @@ impl Query {
             Self::Qos => format!("{OF_QOS},{OF_BOTH},Description"),
             Self::Associations => format!("{OF_ASSOCIATIONS},{OF_BOTH}"),
             Self::Comments => "Account,User,Partition,Comment".to_owned(),
+            Self::RunMinutes => "Account,User,Partition,MaxTRESRunMins".to_owned(),
             Self::Accounts => "Account,Coordinators,Description".to_owned(),
             Self::Organizations => "Account,Organization".to_owned(),
             Self::Users => "User,DefaultAccount,AdminLevel,DefaultWCKey".to_owned(),
@@ -182,13 +187,13 @@ impl Query {
     }
 }
 
-/// Comments have a query of their own: free text must not be able to imitate the line of an association.
-pub(super) fn with_comments(mut associations: Vec<OldRow>, comments: &[OldRow]) -> Vec<OldRow> {
+/// Adds a field that has a query of its own. Comments do, because free text must not imitate the line of an association.
+pub(super) fn with_field(mut associations: Vec<OldRow>, rows: &[OldRow], field: &str) -> Vec<OldRow> {
     let key = |row: &OldRow| ["Account", "User", "Partition"].map(|field| row[field].clone());
-    let comments: BTreeMap<_, _> = comments.iter().map(|row| (key(row), &row["Comment"])).collect();
+    let values: BTreeMap<_, _> = rows.iter().map(|row| (key(row), &row[field])).collect();
     for row in &mut associations {
-        let comment = comments.get(&key(row)).map(|text| ("Comment".to_owned(), text.to_string()));
-        row.extend(comment);
+        let value = values.get(&key(row)).map(|text| (field.to_owned(), text.to_string()));
+        row.extend(value);
     }
     associations
 }
@@ -201,7 +206,8 @@ mod tests {
     fn a_comment_goes_to_its_association() {
         let comments = Query::Comments.rows("physics|||the lab|ours\nphysics|bob||a\tguest\n");
         let bare = Query::Comments.rows("physics|bob||\nphysics|||\n");
-        let texts: Vec<String> = with_comments(bare, &comments).iter().map(|row| row["Comment"].clone()).collect();
+        let texts: Vec<String> =
+            with_field(bare, &comments, "Comment").iter().map(|row| row["Comment"].clone()).collect();
         assert_eq!(texts, ["a guest", "the lab|ours"]);
     }
 

@@ -3,12 +3,13 @@
 use muster_dialect::hostlist;
 
 use super::differences;
+use super::losses::{Losses, is_accepted};
 use super::nodes::LEFT_TO_MUSTER;
 use super::query::Query;
 use super::shown::{self, Listings, Shown};
 use super::summary::Summary;
 use super::target::Target;
-use crate::connect::{local, now_ms};
+use crate::connect::{local, now_ms, user_id};
 
 /// Keys that `scontrol create` takes as `scontrol show` prints them.
 const COPIED: &str =
@@ -16,24 +17,39 @@ const COPIED: &str =
 /// Flags that follow from the way in which the nodes were named.
 const DERIVED_FLAGS: [&str; 3] = ["", "SPEC_NODES", "ALL_NODES"];
 
+/// Adds the reservations that are known not to arrive.
+pub(super) fn name_losses(reservations: &Listings, nodes: &Listings, losses: &mut Losses) {
+    for (name, old) in missing(reservations).filter(|(name, _)| *name != LEFT_TO_MUSTER) {
+        if let Some(why) = obstacle(name, old, nodes) {
+            losses.add(&loss_name(name), why);
+        }
+    }
+}
+
+/// Returns the number of reservations that the cluster has refused, and that `accepted` does not name.
 pub(super) fn import(
     reservations: &Listings,
     read_s: u64,
+    accepted: &[String],
     target: &Target,
     summary: &mut Summary,
-) -> Result<(), String> {
+) -> Result<usize, String> {
+    let mut refused = 0;
     // One that may overlap others can be created after them, and not always before them.
-    let mut new: Vec<_> =
-        reservations.slurm.iter().filter(|(name, _)| !reservations.muster.contains_key(*name)).collect();
+    let mut new: Vec<_> = missing(reservations).collect();
     new.sort_by_key(|(_, old)| old.has("Flags", "MAINT") || old.has("Flags", "OVERLAP"));
     for (name, old) in new {
-        if name == LEFT_TO_MUSTER || (old.has("Flags", "MAINT") && old.has("Flags", "ALL_NODES")) {
+        if name == LEFT_TO_MUSTER || stops_all_nodes(old) {
             summary.leave_out("reservations that count as part of the move", name);
             continue;
         }
         match target.change(&command(name, old, read_s)) {
             Ok(()) => summary.add("reservation", name.clone()),
-            Err(why) => summary.refuse(&format!("reservation {name}"), &why),
+            Err(_) if is_accepted(&loss_name(name), accepted) => summary.leave_out("reservations, as accepted", name),
+            Err(why) => {
+                refused += 1;
+                summary.refuse(&loss_name(name), &why);
+            }
         }
     }
     for (name, own) in shown::parse(&target.ask(&Query::Reservations.words(""))?) {
@@ -45,7 +61,42 @@ pub(super) fn import(
             summary.add_line("Reservations have other values in Slurm", format!("ReservationName={name} {settings}"));
         }
     }
-    Ok(())
+    Ok(refused)
+}
+
+/// Slurm's reservations that this cluster lacks. An export may have some that have ended since.
+fn missing(reservations: &Listings) -> impl Iterator<Item = (&String, &Shown)> {
+    let has_ended = |old: &Shown| {
+        let is_past = old.get("EndTime").parse::<u64>().is_ok_and(|end_s| end_s <= now_ms() / 1_000);
+        is_past && !repeats(old) && !old.has("Flags", "TIME_FLOAT")
+    };
+    reservations.slurm.iter().filter(move |(name, old)| !reservations.muster.contains_key(*name) && !has_ended(old))
+}
+
+fn obstacle(name: &str, old: &Shown, nodes: &Listings) -> Option<String> {
+    if stops_all_nodes(old) {
+        return Some("it stops all nodes, and may serve the move. If it does not, create it in Muster".to_owned());
+    }
+    if name.contains(char::is_whitespace) {
+        return Some("Muster takes no blank in a name".to_owned());
+    }
+    let mut users = old.get("Users").split_terminator(',').map(|user| user.trim_start_matches('-'));
+    if let Some(user) = users.find(|user| user_id(user).is_err()) {
+        return Some(format!("this host has no user {user}"));
+    }
+    if ["ALL_NODES", "PART_NODES", "REPLACE", "REPLACE_DOWN"].iter().any(|flag| old.has("Flags", flag)) {
+        return None;
+    }
+    let names = hostlist::parse(old.get("Nodes")).unwrap_or_default();
+    names.iter().find(|node| !nodes.muster.contains_key(*node)).map(|node| format!("Muster has no node {node}"))
+}
+
+fn stops_all_nodes(old: &Shown) -> bool {
+    old.has("Flags", "MAINT") && old.has("Flags", "ALL_NODES")
+}
+
+fn loss_name(name: &str) -> String {
+    format!("reservation/{name}")
 }
 
 fn is_compared(old: &Shown, key: &str) -> bool {

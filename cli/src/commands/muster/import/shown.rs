@@ -27,7 +27,7 @@ pub(super) struct Listings {
 
 impl Listings {
     pub(super) fn read(query: Query, source: &Source, target: &Target, summary: &mut Summary) -> Result<Self, String> {
-        Ok(Self { slurm: parse(&source.optional_text(query, summary)), muster: parse(&target.ask(&query.words(""))?) })
+        Ok(Self { slurm: parse(&source.required_text(query, summary)?), muster: parse(&target.ask(&query.words(""))?) })
     }
 }
 

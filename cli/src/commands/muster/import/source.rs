@@ -23,6 +23,8 @@ const SETTLE_S: u64 = 30;
 pub(super) const FIRST_S: u64 = 1_199_145_600;
 /// The output of any other command, bytes: usage of about a million associations.
 const TEXT_BYTES_MAX: u64 = 1 << 30;
+/// How Slurm shows a setting without a value.
+const NULL: &str = "(null)";
 pub(super) const JOBS_FILE: &str = "jobs";
 /// It has `until_s`, and is written last.
 const UNTIL_FILE: &str = "until";
@@ -34,6 +36,8 @@ pub(super) struct Source {
     /// The text of `scontrol show config`.
     config: String,
     has_comments: bool,
+    /// The site has slurmdbd.
+    pub(super) has_database: bool,
     pub(super) next_job_id: u32,
     /// It has the jobs that ended before this time, seconds since the epoch.
     pub(super) until_s: u64,
@@ -61,14 +65,22 @@ impl Source {
                 )
             }
         };
-        let mut source =
-            Self { place, cluster: String::new(), config: String::new(), has_comments: false, next_job_id: 0, until_s };
+        let mut source = Self {
+            place,
+            cluster: String::new(),
+            config: String::new(),
+            has_comments: false,
+            has_database: true,
+            next_job_id: 0,
+            until_s,
+        };
         source.config = source.text(Query::Config)?;
         let is_plain = |name: &&str| name.chars().all(|it| it.is_ascii_alphanumeric() || "_-.".contains(it));
         let lacks = |key: &str| format!("\"scontrol show config\" of the old site shows no valid {key}");
         source.cluster = source.setting("ClusterName").filter(is_plain).ok_or_else(|| lacks("ClusterName"))?.to_owned();
         source.next_job_id =
             source.setting("NEXT_JOB_ID").and_then(|id| id.parse().ok()).ok_or_else(|| lacks("NEXT_JOB_ID"))?;
+        source.has_database = !matches!(source.shown("AccountingStorageType"), Some(NULL | "accounting_storage/none"));
         let year = source.setting("SLURM_VERSION").and_then(|version| version.split('.').next()?.parse::<u32>().ok());
         source.has_comments = match &source.place {
             Place::Commands { .. } => year.is_some_and(|year| year >= 23),
@@ -83,8 +95,12 @@ impl Source {
 
     /// A value of the running controller. `None`: it is not set.
     pub(super) fn setting(&self, key: &str) -> Option<&str> {
+        self.shown(key).filter(|value| *value != NULL)
+    }
+
+    fn shown(&self, key: &str) -> Option<&str> {
         let mut pairs = self.config.lines().filter_map(|line| line.split_once('='));
-        pairs.find(|(name, _)| name.trim() == key).map(|(_, value)| value.trim()).filter(|value| *value != "(null)")
+        pairs.find(|(name, _)| name.trim() == key).map(|(_, value)| value.trim())
     }
 
     pub(super) fn is_folder(&self) -> bool {
@@ -92,10 +108,18 @@ impl Source {
     }
 
     pub(super) fn text(&self, query: Query) -> Result<String, String> {
-        if query == Query::Comments && !self.has_comments {
+        if (query == Query::Comments && !self.has_comments) || (query.needs_database() && !self.has_database) {
             return Ok(String::new());
         }
         self.read_text(&query.file(), &query.words(&self.cluster))
+    }
+
+    /// The text of one of [`Query::REQUIRED`] that older exports lack.
+    pub(super) fn required_text(&self, query: Query, summary: &mut Summary) -> Result<String, String> {
+        match &self.place {
+            Place::Folder(folder) if !folder.join(query.file()).exists() => Ok(self.optional_text(query, summary)),
+            Place::Folder(_) | Place::Commands { .. } => self.text(query),
+        }
     }
 
     /// The text of one of [`Query::OPTIONAL`]. It is empty if it cannot be read. Only an export may lack one.

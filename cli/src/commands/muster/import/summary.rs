@@ -69,7 +69,7 @@ impl Summary {
 }
 
 /// Users choose some of these texts, and a terminal obeys control characters.
-fn printable(text: &str) -> String {
+pub(super) fn printable(text: &str) -> String {
     text.replace(char::is_control, "")
 }
 

@@ -43,6 +43,9 @@ struct Reader<'a> {
 
 /// Reads the runs that ended since `since_s`, oldest first.
 pub(super) fn read<'a>(source: &'a Source, since_s: u64, take: Take<'a>) -> Result<(), String> {
+    if !source.has_database {
+        return Ok(());
+    }
     let delimiter = format!("@{:016x}@", rand::random::<u64>());
     let mut reader = Reader { source, take, delimiter, progress: Progress::new(), records: 0 };
     if source.is_folder() {

@@ -15,7 +15,7 @@ use super::session::Session;
 use super::stop::Stop;
 use crate::connect::os_error;
 use plan::LoadPlan;
-pub(crate) use takeover::{OldAccounts, OldRow, take_over};
+pub(crate) use takeover::{OldAccounts, OldRow, rehearse_take_over, take_over};
 
 /// Changes of one request. Each has a few effects, and the cluster bounds these.
 pub(crate) const CHANGES_MAX: usize = 1_000;

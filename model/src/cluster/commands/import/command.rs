@@ -54,7 +54,9 @@ impl Cluster {
         let spans = command.node_time.as_ref().map_or(&[][..], |time| &time.spans);
         let hours = command.runs.iter().map(ImportedRun::hours).chain(spans.iter().map(NodeSpan::hours));
         let mut numbers = BTreeSet::new();
-        if !self.settings().is_some_and(|settings| settings.accounting) {
+        let has_records = !command.runs.is_empty() || !command.usages.is_empty() || command.node_time.is_some();
+        let needs_accounting = has_records || !self.has(Feature::ImportsWithoutAccounting);
+        if needs_accounting && !self.settings().is_some_and(|settings| settings.accounting) {
             return refuse("an import needs AccountingStorageType=accounting_storage/slurmdbd");
         }
         if command.runs.len() + command.usages.len() + spans.len() > IMPORTED_AT_ONCE_MAX

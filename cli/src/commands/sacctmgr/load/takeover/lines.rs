@@ -67,10 +67,7 @@ fn association_options(row: &OldRow, taken: &mut Takeover) -> Vec<Word> {
     for word in settings_in(row, &KEYS).map(|text| Word::parse(&text)) {
         match settings::read(&word, &mut AssociationSettings::default()) {
             Ok(true) => options.push(word),
-            _ => {
-                let name = format!("{} of {} {}", word.text, row["Account"], row["User"]);
-                taken.leave_out("settings that Muster does not have", name.trim_end().to_owned());
-            }
+            _ => taken.lose_setting(&word.text, format!("{} {}", row["Account"], row["User"]).trim_end()),
         }
     }
     options

@@ -7,10 +7,13 @@ mod lines;
 mod qos;
 mod removals;
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use muster_channel::CallError;
+use muster_proto::durable::ConfigFiles;
 use muster_proto::durable::accounting_change::Change;
+use muster_simulate::VirtualCluster;
 
 use super::super::session::Session;
 use super::super::stop::Stop;
@@ -40,11 +43,24 @@ pub(crate) struct Takeover {
     pub(crate) refused: usize,
     /// Why, and what.
     pub(crate) left_out: Vec<(String, String)>,
+    /// The settings and changes that have not arrived: the name of their kind, and the instance.
+    pub(crate) lost: Vec<(String, String)>,
 }
 
 impl Takeover {
     fn leave_out(&mut self, why: &str, what: String) {
         self.left_out.push((why.to_owned(), what));
+    }
+
+    /// `setting` is `KEY=VALUE`, or for an item of a list `KEY=ITEM=VALUE` or `Flags=ITEM`.
+    fn lose_setting(&mut self, setting: &str, owner: &str) {
+        let name = match setting.rsplit_once('=') {
+            Some((name, _)) if name != "Flags" => name,
+            _ => setting,
+        };
+        let instance = format!("{setting} of {owner}");
+        self.leave_out("settings that Muster does not have", instance.clone());
+        self.lost.push((name.to_owned(), instance));
     }
 
     /// If the cluster refuses some changes, the others are still made.
@@ -56,7 +72,9 @@ impl Takeover {
             }
             Err(refusal @ CallError::Refused(_)) => {
                 self.refused += 1;
-                self.leave_out(&format!("refused ({})", Stop::refused(&refusal, "").line()), subject(&changes[0]));
+                let (why, subject) = (Stop::refused(&refusal, "").line(), subject(&changes[0]));
+                self.lost.push(("refused".to_owned(), format!("{subject}: {why}")));
+                self.leave_out(&format!("refused ({why})"), subject);
             }
             Err(other) => return Err(Stop::refused(&other, "")),
         }
@@ -66,10 +84,20 @@ impl Takeover {
 
 /// Makes the accounts of the cluster equal to `old`. `delete`: also deletes what `old` does not have.
 pub(crate) fn take_over(site: &Site, old: &OldAccounts, delete: bool, dry_run: bool) -> Result<Takeover, String> {
+    take_over_in(&Session::without_questions(site), old, delete, dry_run)
+}
+
+/// Takes the accounts into a new simulated cluster with these files, which shows what the real one would refuse.
+pub(crate) fn rehearse_take_over(site: &Site, old: &OldAccounts, files: &ConfigFiles) -> Result<Takeover, String> {
+    let rehearsal = Some(RefCell::new(VirtualCluster::new(files)?));
+    take_over_in(&Session { rehearsal, ..Session::without_questions(site) }, old, false, false)
+}
+
+fn take_over_in(session: &Session, old: &OldAccounts, delete: bool, dry_run: bool) -> Result<Takeover, String> {
     if old.associations.is_empty() || old.qos.is_empty() {
         return Err("Slurm's sacctmgr shows no associations or no QOS: run it as root or SlurmUser".to_owned());
     }
-    let (session, mut taken) = (Session::without_questions(site), Takeover::default());
+    let mut taken = Takeover::default();
     let known = session.directory().map_err(|stop| stop.line())?;
     let lines = lines::of(old, &mut taken);
     let mut changes = qos::changes(&old.qos, &known, &mut taken);
@@ -77,7 +105,7 @@ pub(crate) fn take_over(site: &Site, old: &OldAccounts, delete: bool, dry_run: b
     allow_any_default_qos(&mut changes);
     let deletions = removals::of_rows(old, &lines, &known);
     changes
-        .extend(LoadPlan::of_lines(&session, &known, lines, Some(&known.cluster)).map_err(|stop| stop.line())?.changes);
+        .extend(LoadPlan::of_lines(session, &known, lines, Some(&known.cluster)).map_err(|stop| stop.line())?.changes);
     for deletion in deletions {
         match delete {
             true => changes.push(deletion),
@@ -87,7 +115,7 @@ pub(crate) fn take_over(site: &Site, old: &OldAccounts, delete: bool, dry_run: b
     if dry_run {
         return Ok(Takeover { changes: changes.len(), ..taken });
     }
-    changes.chunks(CHANGES_MAX).try_for_each(|part| taken.commit(&session, part)).map_err(|stop| stop.line())?;
+    changes.chunks(CHANGES_MAX).try_for_each(|part| taken.commit(session, part)).map_err(|stop| stop.line())?;
     Ok(taken)
 }
 

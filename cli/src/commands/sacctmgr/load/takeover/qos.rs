@@ -42,7 +42,7 @@ fn settings(row: &OldRow, taken: &mut Takeover) -> QosSettings {
     let (mut settings, mut flags) = (QosSettings::default(), Vec::new());
     for text in UNSET.map(str::to_owned).into_iter().chain(settings_in(row, &["Name"])) {
         if read(&Word::parse(&text), &mut settings).is_err() {
-            taken.leave_out("settings that Muster does not have", format!("{text} of QOS {}", row["Name"]));
+            taken.lose_setting(&text, &format!("QOS {}", row["Name"]));
         }
         flags.extend(settings.flags.take().unwrap_or_default().add);
     }
