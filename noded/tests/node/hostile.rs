@@ -36,6 +36,14 @@ fn writing_to(std_out: &str, place: &Place, script: &str) -> LaunchStep {
     launch
 }
 
+/// Returns the path of a script with these commands.
+fn task_epilog(place: &Place, commands: &str) -> String {
+    let epilog = place.dir.path().join("epilog");
+    fs::write(&epilog, format!("#!/bin/sh\n{commands}\n")).unwrap();
+    fs::set_permissions(&epilog, fs::Permissions::from_mode(0o755)).unwrap();
+    epilog.to_str().unwrap().into()
+}
+
 fn fifo(place: &Place, name: &str) -> PathBuf {
     let path = place.work().join(name);
     mkfifo(&path, Mode::from_bits_truncate(0o666)).unwrap();
@@ -211,16 +219,39 @@ async fn a_step_with_unread_input_notices_that_srun_is_gone() {
 }
 
 #[tokio::test]
-async fn a_task_epilog_that_never_ends_is_killed() {
-    let mut place = Place::new();
-    let epilog = place.dir.path().join("epilog");
-    fs::write(&epilog, "#!/bin/sh\ntouch epilog\nsleep 1000\n").unwrap();
-    fs::set_permissions(&epilog, fs::Permissions::from_mode(0o755)).unwrap();
-    place.hooks.task_epilog = Some(epilog.to_str().unwrap().into());
+async fn the_task_epilog_of_a_user_is_killed_if_it_never_ends() {
+    let place = Place::new();
+    let mut launch = batch(&place.work(), "#!/bin/sh\nexit 3\n");
+    launch.spec.as_mut().unwrap().task_epilog = task_epilog(&place, "touch epilog; sleep 1000");
     let (mut leader, node) = prepared(&place).await;
-    leader.order(100, 1, order::Body::LaunchStep(batch(&place.work(), "#!/bin/sh\nexit 3\n"))).await;
+    leader.order(100, 1, order::Body::LaunchStep(launch)).await;
     assert_eq!(leader.exit().await.exit.wait_status, 0x300);
     assert!(place.work().join("epilog").exists(), "it ran in the job's directory");
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn the_task_epilog_of_the_site_runs_until_its_job_is_cancelled() {
+    let mut place = Place::new();
+    place.hooks.task_epilog = Some(task_epilog(&place, "trap '' TERM; sleep 6; touch copied; sleep 1000"));
+    let (mut leader, node) = prepared(&place).await;
+    leader.order(100, 1, order::Body::LaunchStep(batch(&place.work(), "#!/bin/sh\nexit 3\n"))).await;
+    until("it has had more time than that of a user", || place.work().join("copied").exists()).await;
+    leader.order(100, 1, end(EndCause::Cancelled)).await;
+    assert_eq!(leader.exit().await.exit.wait_status, 0x300);
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn a_task_epilog_of_the_site_that_begins_after_sigkill_is_killed_too() {
+    let mut place = Place::new();
+    place.hooks.task_epilog = Some(task_epilog(&place, "sleep 1000"));
+    let (mut leader, node) = prepared(&place).await;
+    let script = "#!/bin/sh\ntrap '' TERM; touch runs; sleep 1000\n";
+    leader.order(100, 1, order::Body::LaunchStep(batch(&place.work(), script))).await;
+    until("it runs", || place.work().join("runs").exists()).await;
+    leader.order(100, 1, end(EndCause::Cancelled)).await;
+    assert_eq!(leader.exit().await.exit.wait_status, 9);
     node.stop().await;
 }
 
