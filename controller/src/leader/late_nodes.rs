@@ -13,7 +13,7 @@ use super::term::Term;
 use crate::node_sessions::heartbeat_ms;
 
 /// Two heartbeats at most, and a lease has at least four. It is also enough for a node that returns to send its reports.
-const RECENT_SILENCE: Duration = Duration::from_secs(10);
+pub(super) const RECENT_SILENCE: Duration = Duration::from_secs(10);
 
 /// The nodes whose jobs may have ended or been frozen without this leader's knowledge, with the time when each was last silent.
 #[derive(Default)]

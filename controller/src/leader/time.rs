@@ -27,6 +27,7 @@ pub(super) async fn run(term: Term) {
                 .propose_as_leader(command::Body::PurgeRequests(PurgeRequests { max_rows: 0 }))
                 .await;
         }
+        awaited.count_waits(&term);
         let now_ms = term.member.now_ms();
         let more = expire_jobs(&term, &mut awaited, now_ms).await;
         advance_reservations(&term, &mut awaited, now_ms).await;
