@@ -1,7 +1,7 @@
 //! The run of a job that has restarted with a shorter time limit before a reservation (`policy/shortening.rs`).
 
 use muster_dialect::step::StepId;
-use muster_proto::durable::{EarlyEnd, EndCause, early_end::Cause};
+use muster_proto::durable::{EarlyEnd, EndCause, WarnSignal, early_end::Cause};
 
 use crate::cluster::budget::Budget;
 use crate::cluster::feature::Feature;
@@ -67,7 +67,12 @@ impl Cluster {
         let allocation = attempt.allocation.as_ref()?;
         let now_ms = self.now_ms();
         let began_ms = if attempt.start_ms == 0 { now_ms } else { attempt.start_ms + attempt.suspended_until(now_ms) };
-        let ran_s = u32::try_from(now_ms.saturating_sub(began_ms) / 1_000).ok()?;
+        let ran_ms = now_ms.saturating_sub(began_ms);
+        // Its script may be about to exit, which counts as a requeue only at this limit. The node sends no second signal.
+        if self.has(Feature::WarnedRunsKeepLimit) && attempt.start_ms != 0 && is_signal_due(job, ran_ms) {
+            return None;
+        }
+        let ran_s = u32::try_from(ran_ms / 1_000).ok()?;
         let all = self.reservations.in_force();
         let own = all.get(&allocation.reservation).map(|it| &**it);
         let licenses = self.borrow_inventory().needed_licenses(&job.request().licenses)?;
@@ -115,11 +120,22 @@ impl Cluster {
     }
 }
 
+/// Whether the nodes may have sent `--signal` to a run that has used so much of its time limit.
+fn is_signal_due(job: &Job, ran_ms: u64) -> bool {
+    let Some(warn) = job.spec().timing.warn.filter(|warn| warn.signal != 0) else { return false };
+    job.time_limit_s().is_some_and(|limit_s| ran_ms + lead_ms(warn) >= u64::from(limit_s) * 1_000)
+}
+
+/// How long before the time limit the signal may be sent.
+fn lead_ms(warn: WarnSignal) -> u64 {
+    u64::from(warn.seconds_before) * 1_000 + SIGNAL_LEAD_MS
+}
+
 /// Without `B:`, only the steps of `srun` get the signal.
 fn was_warned(job: &Job, at_ms: u64) -> bool {
     let Some(warn) = job.spec().timing.warn.filter(|warn| warn.signal != 0) else { return false };
     let Some(limit_ms) = job.limit_ends_ms() else { return false };
-    let signal_ms = limit_ms.saturating_sub(u64::from(warn.seconds_before) * 1_000 + SIGNAL_LEAD_MS);
+    let signal_ms = limit_ms.saturating_sub(lead_ms(warn));
     let has_reached = |end_ms: u64| end_ms == 0 || end_ms >= signal_ms;
     let mut steps = job.steps().all().filter(|step| StepId(step.id()).is_normal());
     at_ms >= signal_ms && (warn.batch_only || steps.any(|step| has_reached(step.progress.end_ms)))

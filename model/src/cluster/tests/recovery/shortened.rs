@@ -178,6 +178,28 @@ fn a_run_gets_the_time_that_its_reservation_no_longer_takes() {
 }
 
 #[test]
+fn a_run_that_has_had_its_signal_keeps_its_limit_and_is_requeued_at_its_exit() {
+    let warn = |batch_only| Some(WarnSignal { signal: 10, seconds_before: 120, batch_only });
+    let cases = [
+        (warn(true), 59, 60, "PENDING"),
+        (warn(true), 57, DAY, "COMPLETED"),
+        (warn(false), 59, 60, "COMPLETED"),
+        (None, 59, DAY, "COMPLETED"),
+    ];
+    for (warn, minutes, limit, state) in cases {
+        let (mut site, sluid) = struck("", changed(resuming(2), |spec| spec.timing.warn = warn));
+        pass_minutes(&mut site, minutes);
+        let delete = DeleteReservation { name: "in60".to_owned(), groups: Vec::new() };
+        site.scene.client(0, Body::DeleteReservation(delete));
+        assert_eq!(site.runs_for(sluid), Some(limit), "{warn:?} after {minutes} minutes");
+        // Without a further reservation, the requeued job would start again at once.
+        site.reserve("ALL", 5);
+        site.finish(sluid, 0);
+        assert_eq!(site.scene.long_state(sluid), state, "{warn:?} after {minutes} minutes");
+    }
+}
+
+#[test]
 fn a_shortened_run_that_is_requeued_is_shortened_again() {
     let (mut site, sluid) = struck("", resuming(2));
     let target = Some(JobTarget { sluid, ..JobTarget::default() });
