@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use muster_proto::wire::knocked::Answer;
+use rustix::net::sockopt;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
 use super::look_up::{look_up, look_up_ahead};
@@ -17,6 +18,10 @@ const CONNECTIONS_WAITING_MAX: u32 = 4_096;
 /// Tries to take a port that is in use: for three seconds.
 const BIND_TRIES_MAX: u32 = 60;
 const BIND_PAUSE: Duration = Duration::from_millis(50);
+/// The pause before each probe of an accepted connection that is silent. The peer's kernel answers it.
+const PROBE_PAUSE: Duration = Duration::from_secs(20);
+/// A connection is closed after so many probes without an answer: five minutes, the default of `SlurmdTimeout`.
+const PROBES_MAX: u32 = 14;
 
 /// The network of this host. Nagle's algorithm is off.
 #[derive(Clone, Copy, Debug, Default)]
@@ -93,6 +98,11 @@ async fn listen_when_free(address: SocketAddr) -> io::Result<TcpListener> {
 fn listen(address: SocketAddr) -> io::Result<TcpListener> {
     let socket = if address.is_ipv4() { TcpSocket::new_v4()? } else { TcpSocket::new_v6()? };
     socket.set_reuseaddr(true)?;
+    // Accepted sockets inherit these options.
+    socket.set_keepalive(true)?;
+    sockopt::set_tcp_keepidle(&socket, PROBE_PAUSE)?;
+    sockopt::set_tcp_keepintvl(&socket, PROBE_PAUSE)?;
+    sockopt::set_tcp_keepcnt(&socket, PROBES_MAX)?;
     socket.bind(address)?;
     socket.listen(CONNECTIONS_WAITING_MAX)
 }

@@ -38,6 +38,8 @@ pub(crate) const WINDOW_BYTES_MAX: u32 = i32::MAX as u32;
 pub enum PortKind {
     /// Muster's programs, and monitoring.
     Own,
+    /// The same on a node. It sends no pings, because a stopped `srun` answers none and must keep its step.
+    Node,
     /// Any client of HTTP, also through a proxy.
     Web,
     /// Followers, each with all its relays in one connection.
@@ -67,7 +69,7 @@ pub async fn serve_for(
     stop: impl Future<Output = ()> + Send,
 ) -> Result<(), tonic::transport::Error> {
     let header_bytes_max = match kind {
-        PortKind::Own | PortKind::Relays => HEADER_BYTES_MAX,
+        PortKind::Own | PortKind::Node | PortKind::Relays => HEADER_BYTES_MAX,
         PortKind::Web => WEB_HEADER_BYTES_MAX,
     };
     let (accepted, incoming) = mpsc::channel(ACCEPTED_WAITING_MAX);
@@ -77,10 +79,13 @@ pub async fn serve_for(
     accepting.spawn(accept_loop(listener, ConnectionLimits::new(files), accepted));
     let limit = PartialMessageLimit::of_server();
     let port_has_grpc = !matches!(kind, PortKind::Web);
+    let ping_every = if matches!(kind, PortKind::Node) { None } else { Some(PING_EVERY) };
     let limited =
         move |inner| LimitedRequests { inner: LimitedMessages { inner, limit: limit.clone() }, port_has_grpc };
     let server = match kind {
-        PortKind::Own | PortKind::Web => Server::builder().max_concurrent_streams(STREAMS_PER_CONNECTION_MAX),
+        PortKind::Own | PortKind::Node | PortKind::Web => {
+            Server::builder().max_concurrent_streams(STREAMS_PER_CONNECTION_MAX)
+        }
         // HTTP/2 closes a connection with many cancelled streams. Here they are of many hosts, and no attack of the follower.
         PortKind::Relays => Server::builder()
             .max_concurrent_streams(RELAYS_MAX)
@@ -94,7 +99,7 @@ pub async fn serve_for(
         // For monitoring (Prometheus, load balancers) on the same port.
         .accept_http1(true)
         .http2_max_header_list_size(header_bytes_max)
-        .http2_keepalive_interval(Some(PING_EVERY))
+        .http2_keepalive_interval(ping_every)
         .http2_keepalive_timeout(Some(PING_EVERY))
         .add_routes(routes)
         .serve_with_incoming_shutdown(ReceiverStream::new(incoming), stop)

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use muster_channel::{Credentials, Platform, ResumeKey, serve};
+use muster_channel::{Credentials, Platform, PortKind, ResumeKey, serve_for};
 use muster_model::agent::{Agent, AgentOptions, Record, SupervisorState};
 use muster_proto::wire::AttemptHere;
 use prost::Message;
@@ -220,7 +220,7 @@ async fn open_api(
         let until = async move {
             let _ = stopped.wait_for(|stop| *stop).await;
         };
-        if let Err(e) = serve(listener, api.routes(), until).await {
+        if let Err(e) = serve_for(PortKind::Node, listener, api.routes(), until).await {
             error!("the node's API has ended: {e}");
         }
     });
