@@ -20,8 +20,6 @@ const RANGES: u64 = 19_997;
 /// Keeps the further clusters of one outer job away from the ranges of the next jobs.
 const RANGES_PER_STEP: u64 = 7_919;
 
-/// A lost node has killed its jobs after this lease, so they can run again without an administrator.
-const FENCE_CONF: &str = "ProofOfDeath=lease LeaseSec=60\n";
 /// Room for the nodes that stand for the site's excluded nodes and features.
 const OUTSIDE_NODES_MAX: usize = 4_096;
 
@@ -77,14 +75,10 @@ impl<'a> Layout<'a> {
 
     /// `ports`: those of the controllers for commands, and for each other.
     pub(super) fn files(&self, folder: &Path, ports: [u16; 2]) -> Files {
-        let mut files = Files::from([
+        Files::from([
             ("slurm.conf".to_owned(), self.settings(folder, ports) + &self.resources()),
             ("slurm.key".to_owned(), hex::encode(rand::random::<[u8; 32]>())),
-        ]);
-        if self.nodes.len() > 1 {
-            files.insert("fence.conf".to_owned(), FENCE_CONF.to_owned());
-        }
-        files
+        ])
     }
 
     fn settings(&self, folder: &Path, [port, replica_port]: [u16; 2]) -> String {
@@ -116,8 +110,7 @@ StateSaveLocation={dir}/state
 SlurmdSpoolDir={dir}/spool/%n
 SlurmdPidFile={dir}/run/%n.pid
 SlurmdParameters=config_overrides
-SlurmdTimeout=60
-ReturnToService=1
+SlurmdTimeout=0
 ProctrackType=proctrack/linuxproc
 TaskPlugin=task/{binding}
 JobAcctGatherType=jobacct_gather/linux

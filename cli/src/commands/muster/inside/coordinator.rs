@@ -10,6 +10,7 @@ use nix::unistd::Pid;
 use rustix::termios::{OptionalActions, tcgetattr, tcgetpgrp, tcsetattr};
 use tokio::process::Child;
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
 use super::super::command_line::Arguments;
@@ -20,6 +21,7 @@ use super::super::{REPORTER, told};
 use super::environment::inner_command;
 use super::folder::Folder;
 use super::guard::run_guarded;
+use super::lost_nodes::{Departure, confirm_dead, set_down};
 use super::options::Options;
 use super::outer_job::OuterJob;
 use super::queue::{self, Queue};
@@ -58,9 +60,9 @@ async fn coordinate(options: &Options<'_>, folder: &Folder) -> Result<u8, String
     let job = job.as_ref();
     let stop = stop_signal()?;
     let processes = folder.processes()?;
-    let starters = Starters::spawn(job, folder.path())?;
+    let (sender, departures) = unbounded_channel();
+    let starters = Starters::spawn(job, folder.path(), &sender)?;
     let mut coordinator = Coordinator { options, folder, job, processes, starters, started: None };
-    let (sender, lost_nodes) = unbounded_channel();
     let time_limit = async {
         match job {
             Some(job) => job.watch(sender).await,
@@ -72,7 +74,7 @@ async fn coordinate(options: &Options<'_>, folder: &Folder) -> Result<u8, String
         biased;
         () = stop => Err("a signal ends the private cluster".to_owned()),
         () = time_limit => Err("the private cluster ends, because its job reaches the time limit".to_owned()),
-        served = coordinator.serve(lost_nodes) => served,
+        served = coordinator.serve(departures) => served,
     };
     let is_interrupted = served.is_err();
     let time_for_jobs = if is_interrupted { END_TIMEOUT } else { TABLE_TIMEOUT };
@@ -95,7 +97,7 @@ fn is_in_foreground() -> bool {
 
 impl Coordinator<'_> {
     /// Returns the exit code of COMMAND, when that has ended and no job can still run.
-    async fn serve(&mut self, mut lost_nodes: UnboundedReceiver<String>) -> Result<u8, String> {
+    async fn serve(&mut self, mut departures: UnboundedReceiver<(String, Departure)>) -> Result<u8, String> {
         let table = self.start_cluster().await?;
         let mut warnings = Warnings::catch()?;
         let (command, _) = match inner_command(self.options.command, self.folder.path()).spawn() {
@@ -109,17 +111,31 @@ impl Coordinator<'_> {
         let mut spare_controllers = self.options.controllers / 2;
         let mut queue = Queue::new();
         let mut exit_code = None;
+        let mut proofs = JoinSet::new();
         loop {
             tokio::select! {
                 code = wait_for_exit(command), if exit_code.is_none() => exit_code = Some(code),
                 () = sleep(queue.pause()), if exit_code.is_some() => {}
                 signal = warnings.next() => send_signal(command, signal),
-                Some(node) = lost_nodes.recv() => set_down(&node, &mut self.processes).await?,
+                Some((node, departure)) = departures.recv() => {
+                    set_down(&node, departure, &mut self.processes).await?;
+                    proofs.spawn(async move {
+                        departure.until_proven().await;
+                        (node, departure)
+                    });
+                }
+                Some(Ok((node, departure))) = proofs.join_next() => {
+                    confirm_dead(&node, departure, &mut self.processes).await?;
+                }
                 Some(ended) = self.processes.next_exit() => {
                     REPORTER.error(&ended);
                     spare_controllers = spare_controllers.checked_sub(1).ok_or("too few controllers are left")?;
                 }
                 () = self.starters.wait_for_end() => return Err("all nodes have ended".to_owned()),
+            }
+            // Under salloc this process runs on during a suspension, in which all waiting jobs seem to be stuck.
+            if self.job.is_some_and(OuterJob::is_suspended) {
+                continue;
             }
             if let Some(code) = exit_code
                 && queue.is_finished(&mut self.processes, self.job.and_then(OuterJob::time_left)).await?
@@ -145,13 +161,6 @@ impl Coordinator<'_> {
         }
         wait_for_exit(command).await;
     }
-}
-
-/// The node may belong to another job by now.
-async fn set_down(node: &str, processes: &mut Processes) -> Result<(), String> {
-    REPORTER.error(&format!("the outer job has lost {node}"));
-    let name = format!("NodeName={node}");
-    processes.run(&["scontrol", "update", &name, "State=DOWN", "Reason=left the outer job"]).await.map(drop)
 }
 
 fn send_signal(command: &Child, signal: Signal) {

@@ -74,12 +74,14 @@ impl Fault {
 }
 
 impl Setup {
-    pub(super) fn line(&self) -> String {
-        format!("{}\n", serde_json::json!([self.files, self.controllers]))
+    pub(super) fn line(&self, node_count: usize) -> String {
+        format!("{}\n", serde_json::json!([self.files, self.controllers, node_count]))
     }
 
-    pub(super) fn parse(line: &str) -> Result<Self, String> {
-        let (files, controllers) = serde_json::from_str(line).map_err(|_| "the cluster's files arrived damaged")?;
-        Ok(Self { files, controllers })
+    /// Also returns the number of the cluster's nodes.
+    pub(super) fn parse(line: &str) -> Result<(Self, usize), String> {
+        let (files, controllers, node_count) =
+            serde_json::from_str(line).map_err(|_| "the cluster's files arrived damaged")?;
+        Ok((Self { files, controllers }, node_count))
     }
 }

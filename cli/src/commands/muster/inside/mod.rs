@@ -9,6 +9,7 @@ mod coordinator;
 mod environment;
 mod folder;
 mod guard;
+mod lost_nodes;
 mod memory;
 mod messages;
 mod options;

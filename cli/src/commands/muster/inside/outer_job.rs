@@ -7,14 +7,19 @@ use std::time::Duration;
 
 use muster_dialect::{hostlist, time};
 use tokio::sync::mpsc::UnboundedSender;
-use tokio::time::{Instant, sleep_until, timeout, timeout_at};
+use tokio::time::{sleep, timeout};
 
 use super::super::links::failure_at;
 use super::environment::outer_command;
+use super::lost_nodes::Departure;
 use crate::connect::own_name;
 
+/// Long times are counted in these steps. A suspension of the outer job then counts as one step.
+pub(super) const TICK: Duration = Duration::from_secs(1);
 /// The time between two questions for the job's nodes and time limit.
 const POLL_INTERVAL: Duration = Duration::from_secs(30);
+/// Time for the answer to the last such question.
+const LAST_ANSWER_WITHIN: Duration = Duration::from_secs(3);
 /// Longer than the failover of a Slurm with default settings, for which its `scontrol` waits.
 const ANSWER_WITHIN: Duration = Duration::from_secs(300);
 /// The cluster can do without the list of the user's accounts.
@@ -30,8 +35,8 @@ pub(super) struct OuterJob {
     pub(super) licenses: Option<String>,
     /// By the names of the nodes.
     pub(super) shares: BTreeMap<String, Share>,
-    /// When the cluster has to end.
-    deadline: Cell<Option<Instant>>,
+    time_left: Cell<Option<Duration>>,
+    is_suspended: Cell<bool>,
 }
 
 /// What the job has on one node.
@@ -80,22 +85,49 @@ impl OuterJob {
 
     /// The time until the cluster has to end. `None`: the job has no limit.
     pub(super) fn time_left(&self) -> Option<Duration> {
-        self.deadline.get().map(|deadline| deadline.saturating_duration_since(Instant::now()))
+        self.time_left.get()
+    }
+
+    /// What the outer system has said last.
+    pub(super) fn is_suspended(&self) -> bool {
+        self.is_suspended.get()
+    }
+
+    /// Whether the outer system says that the job of this process still has the node.
+    pub(super) async fn has_node(node: &str) -> bool {
+        let Ok(id) = std::env::var("SLURM_JOB_ID").unwrap_or_default().parse() else { return false };
+        Self::read(id).await.is_ok_and(|job| job.shares.contains_key(node))
     }
 
     /// Returns shortly before the time limit. Until then, it sends the name of each node that the job loses.
-    pub(super) async fn watch(&self, lost: UnboundedSender<String>) {
-        let mut nodes: Vec<&String> = self.shares.keys().collect();
+    pub(super) async fn watch(&self, departures: UnboundedSender<(String, Departure)>) {
+        tokio::select! {
+            () = self.count_down() => {}
+            () = self.poll(departures) => {}
+        }
+    }
+
+    async fn count_down(&self) {
         while self.time_left() != Some(Duration::ZERO) {
-            let limit = |at: Instant| self.deadline.get().map_or(at, |deadline| deadline.min(at));
-            sleep_until(limit(Instant::now() + POLL_INTERVAL)).await;
+            sleep(TICK).await;
+            self.time_left.set(self.time_left().map(|left| left.saturating_sub(TICK)));
+        }
+    }
+
+    async fn poll(&self, departures: UnboundedSender<(String, Departure)>) {
+        let mut nodes: Vec<&String> = self.shares.keys().collect();
+        loop {
+            // The limit may have been raised, so the last question comes just before the end.
+            let before_end = self.time_left().map(|left| left.saturating_sub(LAST_ANSWER_WITHIN).max(TICK));
+            sleep(before_end.map_or(POLL_INTERVAL, |time| time.min(POLL_INTERVAL))).await;
             // An outer controller that does not answer changes nothing.
-            let Ok(Ok(now)) = timeout_at(limit(Instant::now() + POLL_INTERVAL), Self::read(self.id)).await else {
+            let Ok(Ok(now)) = timeout(POLL_INTERVAL, Self::read(self.id)).await else {
                 continue;
             };
-            self.deadline.set(now.deadline.get());
+            self.time_left.set(now.time_left());
+            self.is_suspended.set(now.is_suspended());
             for node in nodes.extract_if(.., |node| !now.shares.contains_key(node.as_str())) {
-                _ = lost.send(node.clone());
+                _ = departures.send((node.clone(), Departure::LeftJob));
             }
         }
     }
@@ -128,7 +160,8 @@ impl OuterJob {
             accounts: Vec::from_iter(field(record, "Account")),
             licenses: field(record, "LicensesAlloc").or_else(|| field(record, "Licenses")),
             shares,
-            deadline: Cell::new(left_s.map(|left| Instant::now() + Duration::from_secs(left))),
+            time_left: Cell::new(left_s.map(Duration::from_secs)),
+            is_suspended: Cell::new(field(record, "JobState").is_some_and(|state| state == "SUSPENDED")),
         })
     }
 }

@@ -13,6 +13,7 @@ use super::super::dev::{reserve_port, stop_signal};
 use super::super::{REPORTER, print, told};
 use super::folder::Folder;
 use super::guard::run_guarded;
+use super::lost_nodes::until_cut_off;
 use super::messages::{Fault, Report, Setup};
 use super::warnings::{Warnings, warning_line};
 use crate::connect::{block_on, host_name};
@@ -36,7 +37,8 @@ async fn serve(folder: &Folder) -> Result<(), String> {
     let stop = stop_signal()?;
     tokio::select! {
         biased;
-        () = stop => Ok(()),
+        // The outer srun reports only a failure.
+        () = stop => Err("a signal ends this node".to_owned()),
         result = run_daemons(folder) => result,
     }
 }
@@ -48,7 +50,7 @@ async fn run_daemons(folder: &Folder) -> Result<(), String> {
     let report = examine_node(port, &gpus)?;
     print(&report.line());
     let Some(line) = read_line().await else { return Ok(()) };
-    let setup = Setup::parse(&line)?;
+    let (setup, node_count) = Setup::parse(&line)?;
     folder.store(&setup.files)?;
     let mut controller = folder.processes()?;
     if let Some(name) = setup.controllers.get(&report.node) {
@@ -61,8 +63,13 @@ async fn run_daemons(folder: &Folder) -> Result<(), String> {
     node.start_node(&report.node)?;
     let mut warnings = Warnings::catch()?;
     let mut input = Box::pin(read_line());
+    let mut cut_off = Box::pin(until_cut_off(&report.node, folder.processes()?));
     loop {
         tokio::select! {
+            // The jobs of the only node cannot run again elsewhere.
+            () = &mut cut_off, if node_count > 1 => {
+                return Err("this node ends, because it is cut off from its job".to_owned());
+            }
             line = &mut input => {
                 if line.is_none() {
                     return Ok(());

@@ -1,6 +1,7 @@
 //! How the coordinator runs the starters: with the outer `srun`, or as its own child outside a job.
 
 use std::collections::BTreeMap;
+use std::io::{Write, stderr};
 use std::path::Path;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -8,12 +9,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use muster_dialect::hostlist;
 use nix::sys::signal::raise;
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
-use tokio::process::{ChildStdin, Command};
-use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
+use tokio::process::{ChildStderr, ChildStdin, Command};
+use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 
 use super::super::dev::progress::Progress;
 use super::super::links::{failure_at, own_program};
 use super::environment::{outer_command, remove_job_variables};
+use super::lost_nodes::{Departure, SrunErrors};
 use super::messages::{Fault, Report, Setup};
 use super::outer_job::OuterJob;
 use super::starter::SUBCOMMAND;
@@ -34,14 +36,22 @@ pub(super) struct Starters {
 }
 
 impl Starters {
-    pub(super) fn spawn(job: Option<&OuterJob>, folder: &Path) -> Result<Self, String> {
+    /// `departures` gets each node whose starter fails.
+    pub(super) fn spawn(
+        job: Option<&OuterJob>,
+        folder: &Path,
+        departures: &UnboundedSender<(String, Departure)>,
+    ) -> Result<Self, String> {
         let (sender, reports) = unbounded_channel();
         let (mut inputs, faults) = (Vec::new(), Arc::<Mutex<BTreeMap<_, _>>>::default());
         for mut command in commands(job, &own_program()?) {
             command.arg(SUBCOMMAND).arg(folder).stdin(Stdio::piped()).stdout(Stdio::piped()).process_group(0);
+            command.stderr(Stdio::piped());
             let mut child = command.spawn().map_err(failure_at(command.as_std().get_program().as_ref()))?;
             inputs.extend(child.stdin.take());
             let mut lines = BufReader::new(child.stdout.take().expect("it is piped")).split(b'\n');
+            let errors = pass_errors_on(child.stderr.take().expect("it is piped"), departures.clone());
+            let errors = muster_channel::spawn(errors);
             let (sender, faults) = (sender.clone(), faults.clone());
             muster_channel::spawn(async move {
                 while let Ok(Some(line)) = lines.next_segment().await {
@@ -55,6 +65,7 @@ impl Starters {
                     }
                 }
                 _ = child.wait().await;
+                _ = errors.await;
                 _ = sender.send(Err("the step that starts the nodes has ended".to_owned()));
             });
         }
@@ -87,7 +98,7 @@ impl Starters {
 
     /// Standard input keeps the keys out of command lines, variables and shared file systems.
     pub(super) async fn send(&mut self, setup: &Setup) -> Result<(), String> {
-        self.write(&setup.line()).await
+        self.write(&setup.line(self.nodes.len())).await
     }
 
     /// The answers come later.
@@ -112,6 +123,18 @@ impl Starters {
 
     pub(super) async fn wait_for_end(&mut self) {
         while self.reports.recv().await.is_some() {}
+    }
+}
+
+async fn pass_errors_on(pipe: ChildStderr, departures: UnboundedSender<(String, Departure)>) {
+    let mut lines = BufReader::new(pipe).split(b'\n');
+    let mut errors = SrunErrors::default();
+    while let Ok(Some(mut line)) = lines.next_segment().await {
+        line.push(b'\n');
+        _ = stderr().write_all(&line);
+        for node in errors.ended_nodes(&String::from_utf8_lossy(&line)) {
+            _ = departures.send((node, Departure::StepEnded));
+        }
     }
 }
 
