@@ -237,7 +237,6 @@ features! {
     ForeignAccounts = 15, "Without enforcement, a job that names an account which its user lacks gets the user's default account.";
     UnjoinedNodesStayOn = 15, "No node is switched off that has neither registered nor been switched on by Muster.";
     ImportsWithoutAccounting = 15, "A cluster without accounting takes the next job id and the stage of a move from an import.";
-    LeasesNeedFreezers = 15, "Without `ProofOfDeath`, only a node that can freeze its jobs keeps a lease.";
     WarnedRunsKeepLimit = 15, "A shortened run that has had its signal keeps its time limit.";
     RestoreGivesNothingBack = 15, "A restore voids the older join tokens, and holds the entries of crontabs.";
 }
