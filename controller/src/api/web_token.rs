@@ -46,6 +46,8 @@ impl Call<'_> {
             let (url, login) =
                 (self.page_url()?, Login { user: user.name.clone(), end_s: now_s + u64::from(lifespan_s) });
             tokens.login_code(&login, now_s).map(|code| format!("{url}/#login={code}"))
+        } else if self.caller.admin {
+            tokens.create_as_admin(&user.name, now_s, lifespan_s)
         } else {
             tokens.create(&user.name, now_s, lifespan_s)
         };

@@ -132,6 +132,9 @@ impl Authenticator {
                 self.users.by_name(&name).await?.ok_or_else(|| refused("the token's user does not exist"))?
             }
         };
+        if !self.administrators.is_admin(owner.uid) {
+            rules.check_default_limit(&token.token, now_s).map_err(refused)?;
+        }
         if token.user.is_empty() || token.user == owner.name {
             return Ok((owner, identity.map(|(_, user)| user)));
         }

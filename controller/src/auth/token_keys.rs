@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Read;
+use std::ops::RangeInclusive;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
@@ -18,18 +19,24 @@ use serde_json::Value as Json;
 const FILE_BYTES_MAX: u64 = 1 << 20;
 /// RFC 7518, 3.2: a key for HS256 is at least as long as the hash.
 const SECRET_BYTES_MIN: usize = 32;
+/// The lengths of an RSA modulus whose signatures can be checked, bytes. RFC 7518, 3.3 demands at least 2,048 bits.
+const MODULUS_BYTES: RangeInclusive<usize> = 256..=1_024;
+const UNUSABLE_KEY: &str = "the token's RSA key has fewer than 2048 bits, or more than 8192";
 const DEFAULT_SECRET: &str = "jwt_hs256.key";
 /// Bits of a file's mode: all access by others, and their right to write.
 const OTHERS_ALL: u32 = 0o007;
 const OTHERS_WRITE: u32 = 0o002;
+
+/// By `kid`. A key that cannot be used has the answer to its tokens, so that it does not disable the other keys.
+type PublicKeys = BTreeMap<String, Result<DecodingKey, &'static str>>;
 
 /// The keys of one controller. It has no `Debug`, because of the secret.
 #[derive(Default)]
 pub(super) struct TokenKeys {
     /// For HS256.
     pub(super) secret: Option<Vec<u8>>,
-    /// For RS256, by `kid`.
-    pub(super) public: BTreeMap<String, DecodingKey>,
+    /// For RS256.
+    pub(super) public: PublicKeys,
 }
 
 impl TokenKeys {
@@ -57,7 +64,7 @@ pub(crate) fn token_key_things(config: &Config, own_key: Option<&Path>) -> Vec<T
     let mut things = api_key_things(config, own_key);
     let parameters = config.http_auth_parameters();
     if !parameters.is_empty() {
-        let read = move || TokenKeys::read_named(&parameters).map(drop);
+        let read = move || check_sizes(&TokenKeys::read_named(&parameters)?.public);
         things.push(Thing::new("SlurmctldHttpAuthParameters", "its keys", read));
     }
     things
@@ -69,7 +76,7 @@ fn api_key_things(config: &Config, own_key: Option<&Path>) -> Vec<Thing> {
         return things;
     }
     if let Some(path) = named(config, "jwks") {
-        things.push(Thing::new("jwks", path.display().to_string(), move || read_public(&path).map(drop)));
+        things.push(Thing::new("jwks", path.display().to_string(), move || read(&path, OTHERS_WRITE, usable_keys)));
     }
     if let Some(path) = named(config, "jwt_key") {
         things.push(Thing::new("jwt_key", path.display().to_string(), move || read_secret(&path).map(drop)));
@@ -101,7 +108,7 @@ fn default_secret<'a>(of_site: &'a Path, has_auth_jwt: bool, own_key: Option<&'a
     }
 }
 
-fn read_public(path: &Path) -> Result<BTreeMap<String, DecodingKey>, String> {
+fn read_public(path: &Path) -> Result<PublicKeys, String> {
     read(path, OTHERS_WRITE, public_keys)
 }
 
@@ -134,7 +141,7 @@ fn secret(bytes: Vec<u8>) -> Result<Vec<u8>, String> {
 }
 
 /// As in Slurm, keys for other algorithms are skipped.
-fn public_keys(bytes: Vec<u8>) -> Result<BTreeMap<String, DecodingKey>, String> {
+fn public_keys(bytes: Vec<u8>) -> Result<PublicKeys, String> {
     let text = muster_channel::read_text(&bytes[..], bytes.len(), muster_channel::OddBytes::Anywhere);
     let set: Json = serde_json::from_str(&text.map_err(|why| why.to_string())?).map_err(|why| why.to_string())?;
     let is_rs256 = |key: &&Json| {
@@ -142,12 +149,28 @@ fn public_keys(bytes: Vec<u8>) -> Result<BTreeMap<String, DecodingKey>, String> 
     };
     let by_id = |key: &Json| {
         let text = |name: &str| key[name].as_str().ok_or(format!("a key has no {name}"));
-        let public = DecodingKey::from_rsa_raw_components(&number(text("n")?)?, &number(text("e")?)?);
+        let (modulus, exponent) = (number(text("n")?)?, number(text("e")?)?);
+        let public = if MODULUS_BYTES.contains(&modulus.len()) {
+            Ok(DecodingKey::from_rsa_raw_components(&modulus, &exponent))
+        } else {
+            Err(UNUSABLE_KEY)
+        };
         Ok((text("kid")?.to_owned(), public))
     };
     let keys = set["keys"].as_array().into_iter().flatten().filter(is_rs256).map(by_id);
     let keys = keys.collect::<Result<BTreeMap<_, _>, String>>()?;
     if keys.is_empty() { Err("it has no key for RS256".to_owned()) } else { Ok(keys) }
+}
+
+fn usable_keys(bytes: Vec<u8>) -> Result<(), String> {
+    check_sizes(&public_keys(bytes)?)
+}
+
+fn check_sizes(keys: &PublicKeys) -> Result<(), String> {
+    match keys.iter().find(|(_, key)| key.is_err()) {
+        Some((id, _)) => Err(format!("the tokens of key {id:?} are refused: an RSA key needs 2048 to 8192 bits")),
+        None => Ok(()),
+    }
 }
 
 /// Some providers pad the text, use the other alphabet of base64, or begin the number with a zero byte.
@@ -176,6 +199,23 @@ mod tests {
         assert_eq!(with(32, 0o640), Ok(vec![7; 32]));
         assert_eq!(with(31, 0o600), Err("a key needs at least 32 bytes".to_owned()));
         assert_eq!(with(32, 0o604), Err("its mode 604 allows others too much".to_owned()));
+    }
+
+    #[test]
+    fn an_rsa_key_of_a_wrong_size_is_reported_and_leaves_the_others_in_use() {
+        let set = |sizes: &[usize]| {
+            let key = |bits: &usize| {
+                let modulus = BASE64_URL_SAFE_NO_PAD.encode([vec![0], vec![0xff; bits / 8]].concat());
+                serde_json::json!({ "kty": "RSA", "kid": bits.to_string(), "n": modulus, "e": "AQAB" })
+            };
+            serde_json::json!({ "keys": Vec::from_iter(sizes.iter().map(key)) }).to_string().into_bytes()
+        };
+        assert_eq!(usable_keys(set(&[2_048, 8_192])), Ok(()));
+        for bits in [1_024, 2_040, 8_200] {
+            let expected = format!("the tokens of key \"{bits}\" are refused: an RSA key needs 2048 to 8192 bits");
+            assert_eq!(usable_keys(set(&[bits, 2_048])), Err(expected));
+            assert!(public_keys(set(&[bits, 2_048])).unwrap()["2048"].is_ok());
+        }
     }
 
     #[test]

@@ -20,6 +20,11 @@ const TOKEN_BYTES_MAX: usize = 16 * 1024;
 /// The clock of a token's maker may be so far ahead.
 const CLOCK_SKEW_S: f64 = 60.0;
 
+/// No token can be revoked alone. So this is the limit for users at a site that has not asked for tokens.
+const DEFAULT_LIFESPAN_S_MAX: u32 = 86_400;
+/// The claim of a token that root or SlurmUser has made. The limits of users do not bind them.
+const BY_ADMIN: &str = "muster_by_admin";
+
 /// How long a link of `muster web` works.
 const LINK_S: u64 = 120;
 /// After a provider has changed its keys, all tokens get this answer until the file `jwks` is renewed.
@@ -41,6 +46,8 @@ pub(crate) struct TokenRules {
     checked: CheckedTokens,
     /// `AuthAltParameters`
     parameters: BTreeMap<String, String>,
+    /// The site has tokens only because `muster init` has made a key: `AuthAltTypes` does not name them.
+    has_default_limit: bool,
 }
 
 impl TokenRules {
@@ -52,6 +59,7 @@ impl TokenRules {
         Ok(Self {
             keys: TokenKeys::read(config, own_key)?,
             parameters: config.auth_alt_parameters.clone(),
+            has_default_limit: !config.has_auth_jwt(),
             ..Self::default()
         })
     }
@@ -65,6 +73,14 @@ impl TokenRules {
     /// `None`: this controller has no secret to sign with.
     pub(crate) fn create(&self, user: &str, now_s: u64, lifespan_s: u32) -> Option<String> {
         self.sign(&json!({ "exp": now_s + u64::from(lifespan_s), "iat": now_s, "sun": user }))
+    }
+
+    /// Like [`Self::create`], for a request of root or SlurmUser.
+    pub(crate) fn create_as_admin(&self, user: &str, now_s: u64, lifespan_s: u32) -> Option<String> {
+        if !self.has_default_limit {
+            return self.create(user, now_s, lifespan_s);
+        }
+        self.sign(&json!({ "exp": now_s + u64::from(lifespan_s), "iat": now_s, "sun": user, BY_ADMIN: true }))
     }
 
     /// The code in a link of `muster web`. It has no `sun`, so it is no token for a request.
@@ -93,11 +109,32 @@ impl TokenRules {
 
     /// The longest lifespan that a user may ask for. 0: users get no token. A limit that is no number allows nothing.
     pub(crate) fn users_lifespan_max_s(&self) -> u32 {
-        match self.parameters.get("max_token_lifespan") {
+        let configured_s = match self.parameters.get("max_token_lifespan") {
             _ if self.parameters.contains_key("disable_token_creation") => 0,
             Some(seconds) => seconds.parse().unwrap_or(0),
             None => u32::MAX,
+        };
+        if self.has_default_limit { configured_s.min(DEFAULT_LIFESPAN_S_MAX) } else { configured_s }
+    }
+
+    /// Ends a user's token after a day, whatever end it names. It may be from an older release, or from a time when the site
+    /// had `AuthAltTypes`.
+    pub(super) fn check_default_limit(&self, token: &str, now_s: u64) -> Result<(), &'static str> {
+        if !self.has_default_limit {
+            return Ok(());
         }
+        let claims = self.valid_claims(token, now_s)?;
+        let (now_s, limit_s) = (now_s as f64, f64::from(DEFAULT_LIFESPAN_S_MAX));
+        // The tokens of a login have no start, and renew one another until the login ends.
+        let end_s = claims[LOGIN_END].as_f64().or(claims["exp"].as_f64());
+        let is_within = match claims["iat"].as_f64() {
+            Some(start_s) => now_s < start_s + limit_s,
+            None => end_s.is_some_and(|end_s| end_s <= now_s + limit_s + CLOCK_SKEW_S),
+        };
+        if is_within || claims[BY_ADMIN] == true {
+            return Ok(());
+        }
+        Err("the token of a user lasts at most a day, unless the site has AuthAltTypes=auth/jwt")
     }
 
     /// The user of a valid token. `Err`: the reason, which contains nothing of the token.
@@ -147,7 +184,7 @@ impl TokenRules {
         let header = jsonwebtoken::decode_header(token).map_err(|_| "this is no signed token")?;
         let key = match header.alg {
             Algorithm::HS256 => self.keys.secret.as_deref().and_then(|secret| DecodingKey::from_secret(secret).ok()),
-            Algorithm::RS256 => header.kid.and_then(|id| self.keys.public.get(&id).cloned()),
+            Algorithm::RS256 => header.kid.and_then(|id| self.keys.public.get(&id).cloned()).transpose()?,
             _ => return Err("the token's algorithm is neither HS256 nor RS256"),
         };
         let key = key.ok_or(NO_KEY)?;
@@ -253,6 +290,30 @@ mod tests {
         assert_eq!(rules.user_of(&token, 999), Ok("ann".to_owned()));
         assert_eq!(rules.user_of(&token, 1_000), Err("the token has expired"));
         assert_eq!(rules.login_of(&rules.create("ann", 100, 50).unwrap(), 100), None);
+    }
+
+    #[test]
+    fn without_auth_alt_types_a_token_of_a_user_lasts_a_day_whenever_it_was_made() {
+        const DAY: u32 = 86_400;
+        let by_default = |parameters| TokenRules { has_default_limit: true, ..tokens(parameters) };
+        let (chosen, default) = (tokens(&[]), by_default(&[]));
+        let limited = [by_default(&[("max_token_lifespan", "60")]), by_default(&[("max_token_lifespan", "999999")])];
+        let limits = [&chosen, &default, &limited[0], &limited[1]].map(TokenRules::users_lifespan_max_s);
+        assert_eq!(limits, [u32::MAX, DAY, 60, DAY]);
+
+        let next_day = 100 + u64::from(DAY);
+        let earlier = chosen.create("ann", 100, 9 * DAY).unwrap();
+        assert_eq!(
+            [next_day - 1, next_day].map(|now| default.check_default_limit(&earlier, now).is_ok()),
+            [true, false]
+        );
+        assert_eq!(chosen.check_default_limit(&earlier, next_day), Ok(()));
+        let by_admin = default.create_as_admin("ann", 100, 9 * DAY).unwrap();
+        assert_eq!(default.check_default_limit(&by_admin, next_day), Ok(()));
+
+        let standby = |end_s| default.login_token(&Login { user: "ann".into(), end_s }, 700).unwrap();
+        let is_valid = |end_s| default.check_default_limit(&standby(end_s), 100).is_ok();
+        assert_eq!([next_day, 2 * next_day].map(is_valid), [true, false]);
     }
 
     #[test]
