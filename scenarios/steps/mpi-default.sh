@@ -1,5 +1,5 @@
 #!/bin/bash
-# MpiDefault=pmix serves Open MPI without an option, and never breaks a plain step. A rank that dies ends the step.
+# MpiDefault=pmix serves Open MPI without an option, and only a single task runs without its server. A rank that dies ends the step.
 # slurm.conf(5) MpiDefault.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps MpiDefault=pmix
@@ -36,13 +36,20 @@ must scontrol reconfigure
 too_old="libpmix.so.2 is PMIx 3.2.3, and Muster needs PMIx 4 or newer"
 await 60 "MpiDefault: $too_old*" finding
 expect 0 "$(grep -c libpmix "/proc/$(<"$DIR/run/n1.self.pid")/maps")" "the library in the daemon"
-run srun -Q -N2 true
-expect_match "0 srun: warning: n[0-9] has no MPI server, so MPI ranks cannot connect: $too_old" "$RC $ERR" "one warning"
+run srun -Q -N2 echo alone
+expect_match "1 .*mpi/pmix: $too_old.*--mpi=none.*" "$RC$OUT $ERR" "several tasks with a library that is too old"
 
 mount --bind /dev/null "$library"
-expect "plain plain" "$(ranks srun -Q -N2 echo plain 2>warning)" "without libpmix"
-expect_part "cannot load libpmix.so.2" "$(<warning)" "the warning without libpmix"
+run srun -Q -N1 -n2 echo alone
+expect_match "1 .*mpi/pmix: cannot load libpmix.so.2.*--mpi=none.*" "$RC$OUT $ERR" "several tasks without libpmix"
+run srun -Q -n1 echo alone : -n1 echo alone
+expect_match "1 .*--mpi=none.*" "$RC$OUT $ERR" "two components of one task"
+expect "plain plain" "$(ranks srun -Q -N2 --mpi=none echo plain)" "the advice"
+run srun -Q echo plain
+expect "0 plain " "$RC $OUT $ERR" "a single task"
 run srun --mpi=pmix_v3 true
 expect_match "1 .*mpi/pmix: cannot load libpmix.so.2.*" "$RC $ERR"
 sed -i 's/^MpiDefault=.*/MpiDefault=lam/' "$SLURM_CONF"
-expect plain "$(ranks srun -Q echo plain)" "an unknown default"
+expect plain "$(ranks srun -Q echo plain)" "a single task with an unknown default"
+run srun -Q -n2 echo alone
+expect_match "1 .*mpi/lam: this type is not supported.*--mpi=none.*" "$RC$OUT $ERR" "several tasks with an unknown default"

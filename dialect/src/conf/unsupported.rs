@@ -20,7 +20,8 @@ pub(super) fn report(key: &str, value: &Value, at: Place, findings: &mut Finding
     if let ("MpiDefault", Value::Text(name)) = (key, value)
         && MpiType::parse(name).is_none()
     {
-        findings.unsupported(at, format!("{key}={name} is not supported by this version: none is used"));
+        let result = "a step of several tasks needs --mpi";
+        findings.unsupported(at, format!("{key}={name} is not supported by this version: {result}"));
     }
     let holds = |wanted: &str| match value {
         Value::Text(text) => text == wanted,

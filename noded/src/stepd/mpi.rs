@@ -34,13 +34,13 @@ pub(super) async fn start(state: &StepState, context: &TaskContext<'_>) -> Resul
     let started = timeout(SERVER_START_MAX, start_server(exchange, &spec.mpi, &state.launch, context)).await;
     match started.unwrap_or_else(|late| Err(late.into())) {
         Err(_) if state.is_ending.get() => {}
-        // Most steps of a site with MpiDefault are not MPI programs.
-        Err(e) if spec.mpi_is_default => {
+        // A single task has nobody to connect to. Each of several would run alone, as rank 0 of 1, and might succeed.
+        Err(e) if spec.mpi_is_default && spec.ntasks <= 1 && spec.het.is_none() => {
             exchange.report_end(e.to_string());
             warn!("{}: runs without mpi/{}: {e}", state.title, spec.mpi);
             state.narrate(|| format!("running without mpi/{}: {e}", spec.mpi));
         }
-        Err(e) => return Err(format!("mpi/{}: {e}", spec.mpi)),
+        Err(e) => return Err(format!("mpi/{}: {e}. A program without MPI runs with --mpi=none", spec.mpi)),
         Ok(()) => state.narrate(|| format!("mpi/{} is ready", spec.mpi)),
     }
     Ok(())
@@ -94,7 +94,7 @@ async fn interface(name: &str, launch: &Launch, context: &TaskContext<'_>) -> io
             let directory = pmix_directory::create(launch, context).await?;
             Ok((Interface::Pmix(directory, settings(launch).cloned().unwrap_or_default()), Vec::new()))
         }
-        Some(MpiType::None) | None => Err(io::Error::other("this node does not know the type")),
+        Some(MpiType::None) | None => Err(io::Error::other("this type is not supported")),
     }
 }
 

@@ -199,7 +199,7 @@ impl Console {
     fn connect_mpi(&self) -> mpsc::Receiver<String> {
         let (abort, aborts) = mpsc::channel(1);
         if !self.step.spec.mpi.is_empty() {
-            mpi::exchange(self.links(Role::Mpi), self.name(), &self.tasks, abort, self.reporter);
+            mpi::exchange(self.links(Role::Mpi), self.name(), &self.tasks, abort);
         }
         aborts
     }

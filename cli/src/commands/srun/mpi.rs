@@ -17,7 +17,7 @@ use super::links::Links;
 use super::node::Event;
 use super::stdin::PIECE_BYTES_MAX;
 use super::tasks::Tasks;
-use crate::connect::{Reporter, to_stdout};
+use crate::connect::to_stdout;
 
 /// `--mpi=list`.
 pub(super) fn list() -> u8 {
@@ -25,13 +25,20 @@ pub(super) fn list() -> u8 {
     u8::from(!to_stdout(&format!("MPI plugin types are...\n{names}")))
 }
 
-/// Replaces the text of `--mpi` by the type that the nodes serve. An unknown `MpiDefault` means `none`.
+/// Replaces the text of `--mpi` by the type that the nodes serve.
 pub(super) fn choose(spec: &mut StepSpec, default: &str) -> Result<(), OptionError> {
     let name = std::mem::take(&mut spec.mpi);
     let kind = match name.as_str() {
         // Intel MPI loads the library that this names. Slurm's needs no server, but ours does.
         "" if names_pmi_library() => MpiType::Pmi2,
-        "" => MpiType::parse(default).unwrap_or(MpiType::None),
+        "" => {
+            let Some(kind) = MpiType::parse(default) else {
+                // The nodes treat it like any server that cannot start, which fails only a step of several tasks.
+                (spec.mpi, spec.mpi_is_default) = (default.trim_start_matches("mpi/").to_owned(), true);
+                return Ok(());
+            };
+            kind
+        }
         "cray_shasta" => return Err(OptionError::NotBuilt(format!("mpi={name}"))),
         name => MpiType::parse(name).ok_or_else(|| unknown(name))?,
     };
@@ -56,14 +63,13 @@ fn unknown(name: &str) -> OptionError {
 }
 
 /// Serves the MPI servers of the step `name` until all have ended. `abort` gets the reason if the step has to end.
-pub(super) fn exchange(mut links: Links, name: String, tasks: &Tasks, abort: mpsc::Sender<String>, reporter: Reporter) {
+pub(super) fn exchange(mut links: Links, name: String, tasks: &Tasks, abort: mpsc::Sender<String>) {
     let world = MpiWorld { name, nodes: server_names(tasks), node_of_rank: tasks.positions() };
     // Bounded by what the servers wait for: each message answers or passes on one of theirs.
     let (deliveries, queue) = mpsc::unbounded_channel();
     let decoders = vec![Decoder::default(); links.inputs.len()];
     let collectives = Collectives::new(world.node_of_rank.clone());
-    let nodes = tasks.by_node().into_iter().map(|(node, _)| node.to_owned()).collect();
-    let root = Root { collectives, decoders, deliveries, abort, nodes, reporter, has_warned: false };
+    let root = Root { collectives, decoders, deliveries, abort, has_several_tasks: world.node_of_rank.len() > 1 };
     root.deliver(vec![((0..links.inputs.len() as u32).collect(), Body::World(world))]);
     muster_channel::spawn(delivery_loop(queue, std::mem::take(&mut links.inputs)));
     muster_channel::spawn(root.run(links));
@@ -84,16 +90,18 @@ struct Root {
     decoders: Vec<Decoder>,
     deliveries: mpsc::UnboundedSender<Delivery>,
     abort: mpsc::Sender<String>,
-    nodes: Vec<String>,
-    reporter: Reporter,
-    has_warned: bool,
+    has_several_tasks: bool,
 }
 
 impl Root {
     async fn run(mut self, mut links: Links) {
         while let Some(event) = links.events.recv().await {
-            if let Event::Said(node, from_tasks::Body::Over(exit)) = &event {
-                self.warn_once(*node, &exit.error);
+            // A node of 0.6.0 starts its tasks although its server has failed.
+            if let Event::Said(_, from_tasks::Body::Over(exit)) = &event
+                && self.has_several_tasks
+                && !exit.error.is_empty()
+            {
+                self.abort(format!("{}. A program without MPI runs with --mpi=none", exit.error));
             }
             match event {
                 Event::Said(node, from_tasks::Body::Output(output)) => {
@@ -108,16 +116,6 @@ impl Root {
                 Event::Said(..) | Event::Started(_) | Event::Unreachable(_) => {}
             }
         }
-    }
-
-    /// Without a server, each task of an MPI program may run as rank 0 of 1 and succeed. So `--quiet` shows this too.
-    fn warn_once(&mut self, node: usize, why: &str) {
-        if why.is_empty() || self.has_warned {
-            return;
-        }
-        self.has_warned = true;
-        let node = &self.nodes[node];
-        self.reporter.bare(&format!("srun: warning: {node} has no MPI server, so MPI ranks cannot connect: {why}"));
     }
 
     fn on_piece(&mut self, node: usize, piece: &[u8]) -> io::Result<()> {
