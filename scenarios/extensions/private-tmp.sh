@@ -18,6 +18,7 @@ CONF
   printf '%s\n' '#!/bin/sh' "echo init \$SLURM_JOB_USER >>$RECORDS/notes" >"$DIR/init"
   printf '%s\n' '#!/bin/sh' "echo clone \$(nsenter --mount=\$SLURM_NS ls /var/tmp) >>$RECORDS/notes" >"$DIR/clone"
   chmod +x "$DIR"/{init,clone}
+  printf 'function slurm_job_%s() end\n' submit modify >"$DIR/etc/job_submit.lua"
   # As under systemd.
   mount --make-rshared /
 }

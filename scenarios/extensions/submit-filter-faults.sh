@@ -5,6 +5,14 @@
 . "$(dirname "$0")/../lib/extensions.sh"
 start_site plain JobSubmitPlugins=lua SlurmctldParameters=muster_lua_seconds=600
 SCRIPT=$DIR/etc/job_submit.lua
+
+# No job passes a filter that is missing.
+expect_refusal alice "Required plugin type not loaded or initialized"
+expect_part "job_submit.lua is missing" "$ERR"
+run as alice srun true
+expect_match "1 .*job_submit.lua is missing.*" "$RC $ERR" "srun without the filter"
+await 30 '*JobSubmitPlugins*all jobs are refused*' muster doctor
+submit_filter <<<'function slurm_job_submit() end'
 submit alice -H
 
 submit_filter <<'END'

@@ -133,19 +133,17 @@ impl Site {
         path.unwrap_or_else(|| muster_channel::Home::of_host().slurm_conf().to_string_lossy().into_owned())
     }
 
-    /// Path and text of a file that must be beside slurm.conf. `None`: the configuration is the cluster's, and lacks it.
-    /// Older releases stored such versions, and an upgrade must not stop the commands.
-    pub(crate) fn required_file(name: &str) -> Result<Option<(String, String)>, String> {
+    /// Path and text of a file that must be beside slurm.conf.
+    pub(crate) fn required_file(name: &str) -> Result<(String, String), String> {
         if let Some(fetched) = super::conf_server::fetch() {
             let files = fetched.map_err(|why| why.to_string())?;
-            return Ok(files.into_iter().find(|(path, _)| path.rsplit('/').next() == Some(name)));
+            let file = files.into_iter().find(|(path, _)| conf::file_name(path) == name);
+            return file.ok_or_else(|| format!("the cluster's configuration lacks {name}"));
         }
         let root = Self::path();
         let path = format!("{}{name}", conf::directory_of(&root));
-        let is_copy = muster_channel::Home::of_host().conf_copy() == std::path::Path::new(&root);
         match muster_channel::read_configuration(&path) {
-            Ok(text) => Ok(Some((path, text))),
-            Err(error) if is_copy && error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Ok(text) => Ok((path, text)),
             Err(error) => Err(format!("cannot read {path}: {}", os_error(&error))),
         }
     }

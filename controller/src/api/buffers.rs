@@ -2,7 +2,10 @@
 
 use std::sync::atomic::Ordering;
 
+use bytes::Bytes;
 use muster_dialect::burst_buffer::{directives, parse_size, script_copy, value};
+use muster_dialect::conf::BufferConf;
+use muster_dialect::conf::extensions::{BUFFER_CONF, BURST_BUFFER};
 use muster_dialect::{errno, raw};
 use muster_fields::records::Job;
 use muster_fields::script::{ScriptValue, job_record};
@@ -25,13 +28,12 @@ impl Call<'_> {
     /// Gives each component its checked request, or none.
     pub(super) async fn admit_buffers(&self, job: &mut SubmitJob) -> Result<(), Refusal> {
         let Some(script) = self.member.local.read(BufferScript::in_force) else {
+            self.check_no_script_is_missed(job)?;
             let mut requests = job.spec.iter_mut().chain(&mut job.components).filter_map(|it| it.burst_buffer.take());
             let is_asked = requests.any(|request| !request.directives.is_empty());
             return if is_asked { Err(invalid("this cluster has no burst buffers for --bb or --bbf")) } else { Ok(()) };
         };
-        let stored = job.spec.as_ref().filter(|_| job.script.is_empty());
-        let stored = stored.map(|it| views::stored(self.member, it.identity.uid, it.script.as_ref()).map_err(invalid));
-        let bytes = stored.transpose()?.unwrap_or_else(|| job.script.clone());
+        let bytes = self.batch_script(job)?;
         let (text, owner) = (raw::text(&bytes), job.spec.as_ref().map(|it| it.identity.clone()).unwrap_or_default());
         for (component, spec) in (0..).zip(job.spec.iter_mut().chain(&mut job.components)) {
             let option = spec.burst_buffer.take().unwrap_or_default().directives;
@@ -58,6 +60,34 @@ impl Call<'_> {
         let mut text = text.map_err(|why| Refusal::with(errno::SLURM_ERROR, why))?;
         text.truncate(text.floor_char_boundary(STATUS_BYTES_MAX));
         Ok(done(text, 0, 0))
+    }
+
+    /// A job with directives must not run without its data because the site's `burst_buffer.lua` is missing.
+    fn check_no_script_is_missed(&self, job: &SubmitJob) -> Result<(), Refusal> {
+        let Some(config) = self.member.config() else { return Ok(()) };
+        if !config.conf.lacks(&BURST_BUFFER) {
+            return Ok(());
+        }
+        let text = config.conf.extension(&BUFFER_CONF).map_or("", |file| &file.text);
+        let Ok(conf) = BufferConf::parse(BUFFER_CONF.name, text) else { return Ok(()) };
+        let bytes = self.batch_script(job)?;
+        let script = raw::text(&bytes);
+        for component in (0..).take(1 + job.components.len()) {
+            if all_directives("", &script, &conf.directive, component)?.is_some() {
+                return Err(invalid(format!("the site's {} is missing", BURST_BUFFER.name)));
+            }
+        }
+        Ok(())
+    }
+
+    /// A large script was stored ahead of its job.
+    fn batch_script(&self, job: &SubmitJob) -> Result<Bytes, Refusal> {
+        match &job.spec {
+            Some(spec) if job.script.is_empty() => {
+                views::stored(self.member, spec.identity.uid, spec.script.as_ref()).map_err(invalid)
+            }
+            _ => Ok(job.script.clone()),
+        }
     }
 
     /// As in Slurm, a job may ask for more than its pool has.

@@ -44,9 +44,16 @@ pub(super) async fn check(
             None if old.is_some() && *extension == extensions::PLUGSTACK => {
                 warnings += &format!("\nwarning: {name} is missing, so hosts that fetch their configuration lose it");
             }
-            None if old.is_some() && !may_drop => return Err(refused(lacking(name))),
+            // The public form of a version lacks the scripts of the controllers.
+            None if old.is_some() && (!may_drop || !extension.functions.is_empty()) => {
+                return Err(refused(lacking(name)));
+            }
             None if *extension == extensions::CLI_FILTER => {
-                warnings += &format!("\nwarning: {name} is missing: hosts with their own slurm.conf need it to submit");
+                warnings += &format!("\nwarning: {name} is missing: a host that lacks it cannot submit jobs");
+            }
+            None if *extension == extensions::JOB_SUBMIT => {}
+            None if *extension == extensions::BURST_BUFFER => {
+                warnings += &format!("\nwarning: {name} is missing, so jobs that need a burst buffer are refused");
             }
             None if name.ends_with(".lua") => warnings += &format!("\nwarning: {name} is missing, so it is not run"),
             None if *extension == extensions::FEATURE_HELPERS => {
@@ -55,6 +62,7 @@ pub(super) async fn check(
             None => {}
         }
     }
+    warnings.extend(new.missing_submit_filter().map(|why| format!("\nwarning: all jobs are refused. {why}")));
     for script in new.sent_scripts(files.root()) {
         let name = file_name(&script);
         let is_in = |version: &ConfigFiles| version.iter().any(|(path, _)| file_name(path) == name);

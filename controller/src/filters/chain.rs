@@ -66,6 +66,12 @@ impl Chain {
     }
 
     pub(crate) async fn judge(&self, mut subject: Subject, slot: &mut WorkerSlot) -> Verdict {
+        if self.candidate.is_none()
+            && let Some(why) = self.config.conf.missing_submit_filter()
+        {
+            let message = format!("the site's submit filter cannot run. {why}\n");
+            return Verdict { refusal: Some(failure(errno::ESLURM_PLUGIN_NOT_LOADED)), message, ..Verdict::default() };
+        }
         let mut verdict = Verdict { parts: std::mem::take(&mut subject.parts), ..Verdict::default() };
         for at in 0..verdict.parts.len() {
             for plugin in &self.plugins {
@@ -89,10 +95,7 @@ impl Chain {
     /// As in Slurm, a result that is no number takes the job.
     async fn run_script(&self, call: &mut FilterCall<'_>, slot: &mut WorkerSlot) -> (SlurmError, String) {
         let Some(file) = self.candidate.as_ref().or(self.config.conf.extension(&JOB_SUBMIT)) else {
-            call.warn(
-                "it is not part of the configuration in force, and is not run: run \"scontrol reconfigure\"".to_owned(),
-            );
-            return (errno::SLURM_SUCCESS, String::new());
+            return (errno::ESLURM_PLUGIN_NOT_LOADED, String::new());
         };
         match Box::pin(self.call_script(file, call, slot)).await {
             Ok(Returned { values, message }) => {

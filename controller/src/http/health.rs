@@ -35,6 +35,9 @@ pub(super) async fn serves(controller: &ControllerContext) -> Result<String, Str
         need => return Err(format!("cannot serve: {}", describe(need))),
     }
     let member = controller.member().ok_or("not a member of the cluster yet")?;
+    if member.config().is_some_and(|config| config.conf.missing_submit_filter().is_some()) {
+        return Err("cannot serve: a submit filter is missing".to_owned());
+    }
     match tokio::time::timeout(READY_WITHIN, member.local.replica.read_index()).await {
         Ok(Ok(index)) => {
             if controller.health.state_check.result().await != StateStatus::Current {

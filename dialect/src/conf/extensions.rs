@@ -144,6 +144,23 @@ impl Config {
             || extension.keys.iter().any(|key| self.plugins(key).iter().any(|plugin| plugin == extension.plugin))
     }
 
+    /// Whether a setting uses the file, and this version lacks it.
+    pub fn lacks(&self, extension: &Extension) -> bool {
+        self.uses(extension) && self.extension(extension).is_none()
+    }
+
+    /// Says which filter of `JobSubmitPlugins` cannot run, and how to mend that. No job may pass without it.
+    pub fn missing_submit_filter(&self) -> Option<String> {
+        if self.plugins("JobSubmitPlugins").iter().any(|plugin| plugin == "pbs") {
+            return Some("JobSubmitPlugins names pbs, which Muster does not have: remove it".to_owned());
+        }
+        if self.lacks(&JOB_SUBMIT) {
+            let advice = "put it beside slurm.conf, and run \"scontrol reconfigure\"";
+            return Some(format!("JobSubmitPlugins names lua, and {} is missing: {advice}", JOB_SUBMIT.name));
+        }
+        None
+    }
+
     /// The clusters of `clusters.conf` besides this one. None if that file has errors.
     pub fn other_clusters(&self) -> Vec<ListedCluster> {
         let listed = self.extension(&CLUSTERS).and_then(|file| clusters::parse(&file.text).ok());
@@ -197,6 +214,17 @@ mod tests {
         let files = version("JobSubmitPlugins=throttle,job_submit/lua", "no = = lua");
         let config = parse(&Stored(&files), "/e/slurm.conf").config.unwrap();
         assert_eq!(config.extension(&JOB_SUBMIT).unwrap().text, "no = = lua");
+    }
+
+    #[test]
+    fn a_version_without_one_of_its_submit_filters_is_valid_and_names_it() {
+        let missing = |line, files| super::super::tests::site_with(line, files).config.unwrap().missing_submit_filter();
+        assert_eq!(missing("JobSubmitPlugins=throttle,logging", &[]), None);
+        assert_eq!(missing("JobSubmitPlugins=lua", &[("job_submit.lua", "")]), None);
+        assert!(
+            missing("JobSubmitPlugins=throttle,job_submit/lua", &[]).unwrap().contains("job_submit.lua is missing")
+        );
+        assert!(missing("JobSubmitPlugins=job_submit/PBS", &[]).unwrap().contains("names pbs"));
     }
 
     #[test]

@@ -39,7 +39,7 @@ pub(crate) fn load(site: &Site, table: &'static Table, reporter: Reporter) -> Re
     }
     let options = Rc::new(RefCell::new(Options::new(table, reporter)));
     let plugin = |name: &String| match name.as_str() {
-        "lua" => LuaFilter::load(site, &options).transpose().map(|loaded| loaded.map(Plugin::Lua)),
+        "lua" => Some(LuaFilter::load(site, &options).map(Plugin::Lua)),
         "syslog" => Some(Ok(Plugin::Syslog)),
         "user_defaults" => Some(Ok(Plugin::UserDefaults(user_defaults::read(&site.config.cluster_name, reporter)))),
         _ => None,

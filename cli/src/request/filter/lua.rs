@@ -28,19 +28,17 @@ struct CommandHost {
 }
 
 impl LuaFilter {
-    /// `None`: this host has its configuration from the cluster, whose version lacks the script.
-    pub(super) fn load(site: &Site, options: &Rc<RefCell<Options>>) -> Result<Option<Self>, String> {
-        let file = match site.config.cli_filter_path() {
-            Some(path) => Some((path.clone(), Disk.read(&path).map_err(|why| format!("cannot read {path}: {why}"))?)),
+    pub(super) fn load(site: &Site, options: &Rc<RefCell<Options>>) -> Result<Self, String> {
+        let (path, text) = match site.config.cli_filter_path() {
+            Some(path) => (path.clone(), Disk.read(&path).map_err(|why| format!("cannot read {path}: {why}"))?),
             None => Site::required_file(CLI_FILTER.name)?,
         };
-        let Some((path, text)) = file else { return Ok(None) };
         let functions = CLI_FILTER_FUNCTIONS.map(String::from).into();
         let version = site.config.word(&muster_dialect::conf::parameters::LUA_VERSION).unwrap_or_default().to_owned();
         let source = Source { path, text, version, cluster: site.config.cluster_name.clone(), functions };
         let reporter = options.borrow().reporter;
         let host = Rc::new(CommandHost { options: options.clone(), reporter, drops_writes: Cell::new(false) });
-        Ok(Some(Self { script: Script::load_cli_filter(&source, host.clone())?, host }))
+        Ok(Self { script: Script::load_cli_filter(&source, host.clone())?, host })
     }
 
     /// As `setup_defaults`, but sets no option except `wrap`.

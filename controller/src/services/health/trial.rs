@@ -55,7 +55,12 @@ pub(super) fn programs(config: &Config, pause: Duration) -> Vec<Thing> {
 }
 
 pub(super) fn scripts(programs: &Arc<dyn Programs>, config: &Arc<InForce>) -> Vec<Thing> {
-    script_files(&config.conf).map(|file| script(programs.clone(), file.clone(), config.clone())).collect()
+    let scripts = script_files(&config.conf).map(|file| script(programs.clone(), file.clone(), config.clone()));
+    let missing = config
+        .conf
+        .missing_submit_filter()
+        .map(|why| Thing::new("JobSubmitPlugins", "its filters", move || Err(format!("all jobs are refused. {why}"))));
+    scripts.chain(missing).collect()
 }
 
 /// The feed and the snapshots soon report a write that fails. The next archive may be weeks away, so only that trial writes.
