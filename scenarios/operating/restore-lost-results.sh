@@ -1,5 +1,6 @@
 #!/bin/bash
-# After a restore, nothing follows from runs whose results are lost, none of them is repeated, and crontabs continue.
+# After a restore, nothing follows from runs whose results are lost, none of them is repeated, and a crontab is held until
+# it is released for its next time.
 # docs/operating/backup.md: Jobs after a restore
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/scenario.sh"
@@ -37,9 +38,10 @@ await 60 '*All nodes have reported.' muster snapshot adopted
 for job in "$work" "${array}_1" "${array}_2"; do
   expect 'PENDING ran after the snapshot, held' "$(queued "$job" '%T %r')" "job $job"
 done
+expect 'PENDING held after a restore' "$(queued "$yearly" '%T %r')" "the crontab entry"
+must muster snapshot release
 await 20 "$next_time" shown job "$yearly" StartTime
 await_reason "$yearly" BeginTime
-must muster snapshot release
 touch go.{3,4}
 await_state "${array}_4" COMPLETED
 expect "1 2 3 4" "$(xargs <starts)" "the tasks that have run"

@@ -18,7 +18,9 @@ pub(super) async fn run(term: Term) {
     let mut absences = Absences::default();
     loop {
         tokio::time::sleep(term.controller.settings.timers.look_again).await;
-        let users: Vec<u32> = term.member.local.read(|cluster| cluster.crontabs.due_users().collect());
+        let users: Vec<u32> = term.member.local.read(|cluster| {
+            cluster.crontabs.due_users().filter(|uid| cluster.due_cron_entries(*uid).next().is_some()).collect()
+        });
         absences.0.retain(|uid, _| users.binary_search(uid).is_ok());
         for uid in users {
             let Some(command) = cron_jobs(&term, uid, &mut absences).await else { continue };
@@ -33,7 +35,7 @@ async fn cron_jobs(term: &Term, uid: u32, absences: &mut Absences) -> Option<Bod
     let users = &*term.controller.users;
     let user = users.by_uid(uid).await.ok()?;
     let due: Vec<CronEntry> =
-        term.member.local.read(|cluster| cluster.crontabs.due(uid).take(RECORDS_AT_ONCE_MAX).cloned().collect());
+        term.member.local.read(|cluster| cluster.due_cron_entries(uid).take(RECORDS_AT_ONCE_MAX).cloned().collect());
     let identity = match user {
         Some(user) => {
             absences.0.remove(&uid);

@@ -133,7 +133,10 @@ fn restore_into(
 ) -> Result<Restored, BackupError> {
     let (header, rows, mut cluster) = load(store, source)?;
     let files = configure(&cluster).map_err(BackupError::Refused)?;
-    // Not left to the first entry, which holds nothing in a snapshot of an older release.
+    // Not left to the first entry, which does neither in a snapshot of an older release.
+    let mut voided = Changes::default();
+    cluster.void_join_tokens_of_snapshot(&mut voided);
+    rows.fill(&voided.rows)?;
     if older_jobs == OlderJobs::Hold {
         let mut changes = Changes::default();
         cluster.hold_jobs_of_snapshot(&mut changes);

@@ -38,6 +38,7 @@ impl Cluster {
             let Some(job) = self.jobs.get(sluid) else { continue };
             let Some((mut row, at)) = self.crontabs.entry_of(job).map(|(row, at)| (row.clone(), at)) else { continue };
             row.entries[at].over = false;
+            let is_held = row.entries[at].is_held;
             // The uid may have been given to somebody else.
             if begin_ms == 0 || command.identity.user_name != job.spec().identity.user_name {
                 disable_entry(&mut row, at);
@@ -45,6 +46,9 @@ impl Cluster {
                 self.wait_for_next_run(sluid, begin_ms, &command.identity);
             }
             self.crontabs.put(row, &mut self.changed);
+            if is_held {
+                self.hold_cron_job(sluid);
+            }
         }
         Ok(done())
     }

@@ -7,10 +7,11 @@
 use std::sync::Arc;
 
 use muster_dialect::state::JobState;
-use muster_proto::durable::{EndCause, HoldKind};
+use muster_proto::durable::{CronEntry, CrontabRow, EndCause, HoldKind};
 
 use super::ending::Ending;
 use super::hold::hold_as;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Changes;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -22,6 +23,7 @@ impl Cluster {
     /// feature level. `changes` gets the changed rows.
     pub fn hold_jobs_of_snapshot(&mut self, changes: &mut Changes) {
         self.hold_waiting_jobs();
+        self.hold_crontabs();
         self.collect_changes(changes);
     }
 
@@ -29,7 +31,14 @@ impl Cluster {
     /// its components, so none of them may have another hold.
     pub fn held_after_restore(&self) -> impl Iterator<Item = &Arc<Job>> {
         let has_other_hold = |job: &Arc<Job>| job.is_held() && !has_hold_of_restore(job);
-        self.jobs.iter().filter(move |job| has_hold_of_restore(job) && !self.jobs.components(job).any(has_other_hold))
+        let is_held = |job: &Job| has_hold_of_restore(job) || self.crontabs.is_held(job);
+        self.jobs.iter().filter(move |job| is_held(job) && !self.jobs.components(job).any(has_other_hold))
+    }
+
+    /// The entries of a user that need the time of their next run. One that a restore holds gets it after its release, so
+    /// that it makes up for no run.
+    pub fn due_cron_entries(&self, user: u32) -> impl Iterator<Item = &CronEntry> {
+        self.crontabs.due(user).filter(|entry| !self.jobs.get(entry.sluid).is_some_and(|job| has_hold_of_restore(job)))
     }
 
     /// Whether the newest generation holds the jobs from before it.
@@ -44,6 +53,46 @@ impl Cluster {
         }
     }
 
+    /// An entry may have been removed since the snapshot, and the run that it waits for may be over. A run in progress goes on.
+    pub(crate) fn hold_crontabs(&mut self) {
+        let marks_entries = self.has(Feature::RestoreGivesNothingBack);
+        let rows: Vec<CrontabRow> = self.crontabs.iter().cloned().collect();
+        for mut row in rows {
+            let sluids: Vec<u64> = row.entries.iter().map(|entry| entry.sluid).collect();
+            if marks_entries {
+                for entry in &mut row.entries {
+                    entry.is_held = true;
+                }
+                self.crontabs.put(row, &mut self.changed);
+            }
+            for sluid in sluids {
+                self.hold_cron_job(sluid);
+            }
+        }
+    }
+
+    /// Does nothing unless the job waits without a hold.
+    pub(super) fn hold_cron_job(&mut self, sluid: u64) {
+        let Some(job) = self.jobs.get(sluid).cloned() else { return };
+        if job.state() == JobState::Pending && !job.is_held() {
+            self.skip_cron_run(&job);
+            self.put_hold_of_restore(sluid);
+        }
+    }
+
+    /// A person holds or releases the job, which replaces what the restore has decided about its crontab entry.
+    pub(crate) fn end_hold_of_cron_entry(&mut self, job: &Job) {
+        if !self.crontabs.is_held(job) {
+            return;
+        }
+        let Some((mut row, at)) = self.crontabs.entry_of(job).map(|(row, at)| (row.clone(), at)) else { return };
+        row.entries[at].is_held = false;
+        self.crontabs.put(row, &mut self.changed);
+        if job.state() == JobState::Pending && job.is_held() {
+            self.skip_cron_run(job);
+        }
+    }
+
     /// Holds a job that has failed with a node, if one of its nodes has not reported since the restore.
     pub(super) fn hold_unreported_run(&mut self, sluid: u64, ending: Ending) {
         if !self.restore_holds_jobs() || ending.cause != EndCause::NodeFail {
@@ -55,12 +104,16 @@ impl Cluster {
         }
     }
 
-    /// A job that is held already keeps its hold. A crontab entry continues, like the rest of the configuration.
+    /// A job that is held already keeps its hold. [`Self::hold_crontabs`] decides about a crontab entry.
     pub(crate) fn hold_after_restore(&mut self, sluid: u64) {
         let Some(job) = self.jobs.get(sluid) else { return };
         if job.state() != JobState::Pending || job.is_held() || job.spec().cron {
             return;
         }
+        self.put_hold_of_restore(sluid);
+    }
+
+    fn put_hold_of_restore(&mut self, sluid: u64) {
         self.edit_job(sluid, |row| {
             hold_as(row, HoldKind::Admin);
             DESCRIPTION.clone_into(&mut row.reason_detail);

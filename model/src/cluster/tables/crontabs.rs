@@ -22,6 +22,15 @@ impl CrontabTable {
         self.rows.get(&user)
     }
 
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &CrontabRow> {
+        self.rows.iter()
+    }
+
+    /// Whether a restore holds the entry that repeats this job.
+    pub(crate) fn is_held(&self, job: &Job) -> bool {
+        self.entry_of(job).is_some_and(|(row, at)| row.entries[at].is_held)
+    }
+
     /// The users with entries that need the time of their next run.
     pub fn due_users(&self) -> impl Iterator<Item = u32> {
         self.due.iter().copied()

@@ -60,6 +60,7 @@ mod requests;
 mod resize;
 mod resources_level;
 mod restore_holds;
+mod restored_rights;
 mod run_values;
 mod silent_runs;
 mod slurm_habits;

@@ -65,7 +65,7 @@ impl Cluster {
         let line = u64::from(entry.last_line) + 1;
         let answer = answer
             .map_err(|why| Refusal::new(why.error, format!("the job of line {line} is refused\n{}", why.message)))?;
-        Ok(CronEntry { sluid: answer.sluid, over: false, ..entry.clone() })
+        Ok(CronEntry { sluid: answer.sluid, over: false, is_held: false, ..entry.clone() })
     }
 
     /// Removes a job that this command has submitted.

@@ -15,6 +15,9 @@ impl Cluster {
         let Some(job) = self.jobs.get(sluid).cloned().filter(|job| !self.state_for_commands(job).is_finished()) else {
             return;
         };
+        if changes.hold().is_some() || changes.priority().is_some() {
+            self.end_hold_of_cron_entry(&job);
+        }
         let by_user = changes.has(JobField::UserHold) || !is_admin(origin);
         let held = job.row.hold() != HoldKind::None;
         match (changes.hold(), changes.priority()) {

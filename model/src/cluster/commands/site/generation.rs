@@ -48,6 +48,12 @@ impl Cluster {
         if holds_jobs {
             self.hold_waiting_jobs();
         }
+        if self.has(Feature::RestoreGivesNothingBack) {
+            self.void_join_tokens();
+            if holds_jobs {
+                self.hold_crontabs();
+            }
+        }
         self.forget_leases();
         self.events.push(Event::ScheduleAgain);
         Ok(done())

@@ -5,6 +5,7 @@ use muster_proto::durable::{Answer, CreateJoinToken, EnrollHost, JoinRole, JoinT
 use muster_proto::join_token::{HASH_BYTES, id_of};
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
+use crate::cluster::tables::changes::Changes;
 use crate::cluster::tables::cluster::Cluster;
 
 /// Join tokens that have not expired. One token serves any number of hosts.
@@ -49,6 +50,20 @@ impl Cluster {
         match self.join_tokens.remove(&command.id, &mut self.changed) {
             Some(_) => Ok(done()),
             None => Err(Refusal::new(errno::SLURM_ERROR, "no such token: see \"muster token list\"")),
+        }
+    }
+
+    /// Voids the tokens of a snapshot before a new store begins with it. This is no part of apply, so it needs no feature
+    /// level. `changes` gets the removed rows.
+    pub fn void_join_tokens_of_snapshot(&mut self, changes: &mut Changes) {
+        self.void_join_tokens();
+        self.collect_changes(changes);
+    }
+
+    /// A restored state lacks the newest revocations, so any of its tokens may have been revoked.
+    pub(crate) fn void_join_tokens(&mut self) {
+        while let Some(id) = self.join_tokens.first_key() {
+            self.join_tokens.remove(&id, &mut self.changed);
         }
     }
 
