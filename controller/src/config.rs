@@ -13,6 +13,9 @@ use muster_proto::durable::{ConfigFiles, ConfigRow};
 use nix::fcntl::OFlag;
 use prost::Message;
 
+/// The newest feature level of 0.6.0, whose programs expect the parameters of fence agents in the configuration.
+pub(crate) const LEVEL_OF_0_6: u32 = 14;
+
 /// Parses the files of a version. The first one is slurm.conf.
 pub fn parse(files: &ConfigFiles) -> Parsed {
     conf::parse(&Stored(&files.texts()), files.root())
@@ -51,14 +54,9 @@ pub fn read(path: &Path) -> Parsed {
 }
 
 /// This host's `own` files, with the sister files of the version in force that it lacks. The error has one line for each fault.
-pub(crate) fn with_sisters(own: &ConfigFiles, in_force: &[(String, String)]) -> Result<ConfigFiles, String> {
+pub fn with_sisters(own: &ConfigFiles, in_force: &[(String, String)]) -> Result<ConfigFiles, String> {
     let parsed = conf::parse(&HostFiles { own: &Stored(&own.texts()), in_force }, own.root());
     if parsed.config.is_some() { Ok(parsed.files.into_iter().collect()) } else { Err(parsed.errors().join("\n")) }
-}
-
-/// The files of a version that users and nodes get.
-pub(crate) fn public(files: &ConfigFiles) -> ConfigFiles {
-    conf::public_files(&files.texts()).into_iter().collect()
 }
 
 /// The copy of the version in force, in the directory of the store. A controller needs it before it can open its store.

@@ -47,7 +47,7 @@ mod state;
 mod views;
 mod web;
 
-pub use config::{parse as parse_config, read as read_config, stored as stored_config};
+pub use config::{parse as parse_config, read as read_config, stored as stored_config, with_sisters};
 pub use controller::{Controller, StartError};
 pub use copy::SnapshotCopy;
 pub use join::OwnFiles;

@@ -1,6 +1,7 @@
 #!/bin/bash
 # After a restore, jobs are adopted on a node that has a new key since the snapshot, and on one that was added since.
-# docs/operating/backup.md
+# The join token is void then. No host's copy has the parameters of a fence agent, and no use of a copy loses them.
+# docs/operating/backup.md; docs/operating/configure.md: Secrets
 SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
 unset SCENARIO_KILL_LEADER
@@ -8,9 +9,18 @@ unset SCENARIO_KILL_LEADER
 install_hosts
 until_end="echo \$SLURMD_NODENAME >>$WORK/starts; until [ -e $WORK/end ]; do sleep 0.2; done"
 install -m 666 /dev/null starts
+fence=$DIR/hosts/c1/slurm/fence.conf
+echo 'NodeName=n2 Agent=/bin/true Parameters="ip=pdu community=hush" # hush' | install -m 600 -o carol /dev/stdin "$fence"
 found_cluster
 must on n1 muster join "$FOR_NODES"
 await 20 idle sinfo -hn n1 -o %T
+secrets() { "$@" | grep -c hush; }
+expect "" "$(grep -rl hush "$DIR"/hosts/*/home/conf "$DIR/spool")" "the copies with the secret"
+expect "0 0 0 1" "$(secrets as bob muster config show) $(secrets on n1 muster config show) $(secrets on n1 muster config show 1) \
+$(secrets on c1 muster config show)" "the secret for a user, for root of a node twice, and for root of a controller"
+sed s/Agent=/Level=2\ Agent=/ "$DIR/hosts/n1/home/conf/fence.conf" >"$fence"
+refused "in place of the parameters" on c1 scontrol reconfigure
+cat "$DIR/hosts/n1/home/conf/fence.conf" >"$fence"
 must on c1 muster snapshot save "$DIR/snapshot"
 
 power_off n1
@@ -30,6 +40,8 @@ must on c1 muster snapshot restore "$DIR/snapshot" --config host
 start_controller c1
 await 30 "RUNNING n1" queued "$first" '%T %N'
 await 30 "RUNNING n9" queued "$JOB" '%T %N'
+expect 1 "$(secrets on c1 muster config show)" "the secret after a reconfiguration and a restore with the public form"
+refused "is not known" on login muster join "$FOR_NODES"
 touch end
 await_state "$JOB" COMPLETED
 await_state "$first" COMPLETED

@@ -105,7 +105,8 @@ impl Client {
         Self { as_host: Some(Arc::new(LazyLock::new(make))), ..self }
     }
 
-    fn as_host(&self) -> &Self {
+    /// The client that shows this host's certificate, if this user can. Only an admin host gets the configuration's secrets.
+    pub(crate) fn as_host(&self) -> &Self {
         self.as_host.as_deref().and_then(|made| LazyLock::force(made).as_ref()).unwrap_or(self)
     }
 

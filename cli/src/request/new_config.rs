@@ -20,7 +20,7 @@ const STALE_ADVICE: &str = "add these changes to the files (\"muster config diff
 
 /// The version in force, with its files.
 pub(crate) async fn in_force(reach: &Reach) -> Result<ConfigText, Refusal> {
-    match reach.client.call(request::Body::ShowConfig(ShowConfig {})).await {
+    match reach.client.as_host().call(request::Body::ShowConfig(ShowConfig {})).await {
         Ok(reply::Body::Config(text)) => Ok(text),
         other => Err(Refusal::of(&other.err().unwrap_or_else(unexpected), "the configuration")),
     }

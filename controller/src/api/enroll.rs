@@ -44,11 +44,8 @@ impl Call<'_> {
                 }
             })?,
         };
-        let mut enrolled = Enrolled {
-            files: Some(crate::config::public(&config.files)),
-            version: config.version,
-            ..Enrolled::default()
-        };
+        let mut enrolled =
+            Enrolled { files: Some(config.public_files().clone()), version: config.version, ..Enrolled::default() };
         if let Some(authority) = authority.map(|it| it.with_addresses(config.conf.controller_addresses())) {
             enrolled.authority = authority.file().text();
             enrolled.node_certificate = self.sign(&authority, Role::Node, &names.node, &request.node_key)?;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use muster_dialect::conf::FenceDevice;
+use muster_dialect::conf::{FenceDevice, HIDDEN_PASSWORD};
 use muster_dialect::errno;
 use muster_proto::durable::{RequestFence, command};
 use muster_proto::wire::{FencePlan, FencePlanStep, PlanFence, reply};
@@ -61,7 +61,11 @@ impl Call<'_> {
             Ok(FenceSaid::Acknowledged) => "unknown".to_owned(),
             Err(why) => why,
         };
-        let parameters = call.parameters().into_iter().map(|(name, value)| format!("{name}={value}"));
+        let gets_secrets = views::gets_secrets(self.controller, self.member, self.caller);
+        let shown = |(name, value): (String, String)| {
+            format!("{name}={}", if gets_secrets { value.as_str() } else { HIDDEN_PASSWORD })
+        };
+        let parameters = call.parameters().into_iter().map(shown);
         FencePlanStep {
             level: call.device.level,
             parameters: parameters.collect::<Vec<_>>().join(" "),

@@ -151,7 +151,9 @@ impl Call<'_> {
             Body::ListTriggers(_) => Reply::Triggers(self.triggers()),
             Body::ListAudit(request) => self.list_audit(request).await?,
             Body::ShowConfig(_) => Reply::Config(views::config_text(controller, member, caller).await?),
-            Body::ConfigVersions(request) => Reply::ConfigVersions(views::config_versions(member, caller, &request)?),
+            Body::ConfigVersions(request) => {
+                Reply::ConfigVersions(views::config_versions(controller, member, caller, &request)?)
+            }
             Body::ReadScript(request) => Reply::Script(views::script(controller, member, caller, request)?),
             Body::Stats(request) => Reply::Stats(views::stats(controller, member, caller, &request).await?),
             Body::ListReplicas(_) => Reply::Replicas(views::replicas_for(controller, member, caller)),

@@ -140,6 +140,7 @@ pub(super) fn check(files: &ConfigFiles, controller: &ControllerContext) -> Resu
     if found.cluster_name != cluster {
         return Err(refused(format!("ClusterName is {} and cannot become {}", cluster, found.cluster_name)));
     }
+    found.fence.check_complete().map_err(refused)?;
     Ok(notes)
 }
 

@@ -8,6 +8,7 @@ use std::io::BufReader;
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use muster_controller::{parse_config, with_sisters};
 use muster_dialect::conf::{Config, SISTERS, extensions, file_name};
 use muster_dialect::{date, hostlist};
 use muster_model::cluster::{Cluster, setting_beyond};
@@ -66,7 +67,8 @@ pub(super) fn restore(
     print_line(&format!(
         "{}: replica {} of generation {}, as of entry {}. Start this controller, then the others with empty directories \
          and without /var/lib/muster/controller.state.\n\
-         Then \"muster snapshot adopted\" lists the jobs that began after the snapshot, and those that are held",
+         Then \"muster snapshot adopted\" lists the jobs that began after the snapshot, and those that are held.\n\
+         All join tokens are void: \"muster token create\" makes new ones",
         dir.display(),
         restored.identity.replica,
         restored.identity.generation,
@@ -108,7 +110,7 @@ fn files_to_apply(
     let added: Vec<&str> = plan.config.nodes.iter().map(|node| &node.name[..]).filter(|node| !is_known(node)).collect();
     match config {
         _ if plan.config.cluster_name != *name => Err(format!("it is of cluster {name}, and {path} is not")),
-        Some(RestoredConfig::Host) => check_files(cluster, plan).map(|()| Some(plan.files.clone())),
+        Some(RestoredConfig::Host) => check_files(cluster, plan).and_then(|()| complete_files(cluster, plan)).map(Some),
         None if !added.is_empty() => Err(format!(
             "{path} has nodes that the snapshot lacks: {}. Add \"--config host\" to put these files in force, and to adopt \
              the jobs of these nodes. With \"--config snapshot\", jobs that run there may start a second time",
@@ -116,6 +118,22 @@ fn files_to_apply(
         )),
         _ => Ok(None),
     }
+}
+
+/// This host may have only the public form of fence.conf. The snapshot then has the complete file.
+fn complete_files(cluster: &Cluster, plan: &Plan) -> Result<ConfigFiles, String> {
+    if plan.config.fence.check_complete().is_ok() {
+        return Ok(plan.files.clone());
+    }
+    let files = with_sisters(&plan.files, &cluster.config().map(|old| old.files.texts()).unwrap_or_default())?;
+    if parse_config(&files).config.is_some_and(|config| config.fence.check_complete().is_err()) {
+        return Err(format!(
+            "the fence.conf beside {} lacks the parameters of its agents, and the snapshot has another one: put the \
+             complete file there",
+            plan.conf_path.display()
+        ));
+    }
+    Ok(files)
 }
 
 /// Refuses files of this host that the restored cluster could not use, or that lack a file such as its fence.conf.

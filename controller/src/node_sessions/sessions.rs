@@ -82,7 +82,7 @@ impl NodeLink {
     pub(crate) fn hand_over(&self, config: &InForce) -> bool {
         // Locked while the message is queued, so that versions arrive in order.
         let mut known = self.config_version.lock().expect("no holder of this lock panics");
-        let new = || NewConfig { version: config.version, files: Some(crate::config::public(&config.files)) };
+        let new = || NewConfig { version: config.version, files: Some(config.public_files().clone()) };
         if *known < config.version && self.outbound.try_send(message(to_node::Body::NewConfig(new()))) {
             *known = config.version;
         }

@@ -2,10 +2,12 @@
 
 use std::sync::Arc;
 
+use muster_model::config::InForce;
 use muster_proto::wire::to_node::Body as NodeMessage;
 use muster_proto::wire::{Hello, Registered, SessionRedirect, SessionRefused, StoredConfig};
 use muster_raft_store::Identity;
 
+use crate::config::LEVEL_OF_0_6;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::node_sessions::{Pace, heartbeat_ms};
 
@@ -33,13 +35,13 @@ pub(super) fn welcome(
         let node = cluster.nodes.by_name(&name)?;
         let config = cluster.config()?;
         let heartbeat_ms = heartbeat_ms(controller.settings.timers.heartbeat, &config.conf);
+        let has_files = is_in_force(&held, &member.local.identity, config.version) && !may_have_secrets(hello, config);
         Some(Registered {
             fencing_token: Some(member.local.fencing_token(term)),
             node: node.index(),
             epoch: node.row.epoch,
             config_version: config.version,
-            config: (!is_in_force(&held, &member.local.identity, config.version))
-                .then(|| crate::config::public(&config.files)),
+            config: if has_files { None } else { Some(config.public_files().clone()) },
             heartbeat_ms,
             cluster: controller.cluster().to_owned(),
             lease_ms: node.row.lease_ms,
@@ -66,6 +68,12 @@ pub(super) fn welcome(
 /// Whether the node has these files already. After a recovery, a new generation may use the same version number for other files.
 fn is_in_force(held: &StoredConfig, identity: &Identity, version: u64) -> bool {
     held.cluster_id[..] == identity.cluster_id && held.generation == identity.generation && held.version == version
+}
+
+/// Whether the node's copy may be from a leader of 0.6.0, which hands out the parameters of fence agents. A newer node
+/// finds that out by itself.
+fn may_have_secrets(hello: &Hello, config: &InForce) -> bool {
+    hello.feature_level <= LEVEL_OF_0_6 && config.conf.fence.devices.iter().any(|device| !device.parameters.is_empty())
 }
 
 /// Logs an error if a node's slurm.conf is not the one in force, as slurmctld does.

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use muster_dialect::conf::fingerprints;
 use muster_dialect::conf::show::{Runtime, show};
+use muster_dialect::conf::{fingerprints, public_files};
 use muster_dialect::errno;
 use muster_model::cluster::Cluster;
 use muster_proto::durable::Logging;
@@ -11,7 +11,8 @@ use muster_proto::wire::{ConfigText, ConfigVersionInfo, ConfigVersionList, Confi
 use prost::Message;
 use sha2::{Digest, Sha256};
 
-use crate::context::{ControllerContext, ReplicaContext};
+use crate::config::LEVEL_OF_0_6;
+use crate::context::{AdminHosts, ControllerContext, ReplicaContext};
 use crate::request::{Caller, Refusal};
 
 /// Keys as `scontrol show config` prints them. The command formats dates, because it knows the user's time zone.
@@ -39,7 +40,8 @@ pub(crate) async fn config_text(
     let logging = member.local.read(|cluster| cluster.meta().logging.clone()).unwrap_or_default();
     let keys = show(conf, &runtime).into_iter().map(|(key, value)| as_changed(key, value, &logging)).collect();
     // The files are for nodes and clients without configuration files ("configless").
-    let files = Some(if caller.admin { in_force.files.clone() } else { crate::config::public(&in_force.files) });
+    let files = if gets_secrets(controller, member, caller) { &in_force.files } else { in_force.public_files() };
+    let files = Some(files.clone());
     let runtime_changes = if caller.admin { member.local.read(Cluster::runtime_changes) } else { Vec::new() };
     let places = member.local.read(Cluster::node_places);
     let (reads_topology_yaml, node_places) = (places.is_some(), places.unwrap_or_default());
@@ -52,6 +54,15 @@ pub(crate) async fn config_text(
         reads_topology_yaml,
         node_places,
     })
+}
+
+/// Only a caller who may change the configuration gets all of it. Root of a compute node must not get the keys to the others.
+pub(crate) fn gets_secrets(controller: &ControllerContext, member: &ReplicaContext, caller: &Caller) -> bool {
+    // The commands of 0.6.0 show no certificate when they read the files that they are about to change.
+    if member.local.read(|cluster| cluster.meta().feature_level) <= LEVEL_OF_0_6 {
+        return caller.admin;
+    }
+    AdminHosts::of(controller, member).require(caller).is_ok()
 }
 
 /// With what `scontrol setdebug` and `setdebugflags` have changed.
@@ -79,6 +90,7 @@ fn controllers(controller: &ControllerContext, member: &ReplicaContext) -> Vec<(
 
 /// All stored versions, or the files of one.
 pub(crate) fn config_versions(
+    controller: &ControllerContext,
     member: &ReplicaContext,
     caller: &Caller,
     request: &ConfigVersions,
@@ -89,7 +101,11 @@ pub(crate) fn config_versions(
         let row = rows.into_iter().find(|row| row.version == request.show);
         let row =
             row.ok_or_else(|| Refusal::with(errno::SLURM_ERROR, format!("no configuration version {}", request.show)))?;
-        return Ok(ConfigVersionList { versions: Vec::new(), files: row.files });
+        let mut files = row.files.unwrap_or_default();
+        if !gets_secrets(controller, member, caller) {
+            files = public_files(&files.texts()).into_iter().collect();
+        }
+        return Ok(ConfigVersionList { versions: Vec::new(), files: Some(files) });
     }
     let info = |row: &muster_proto::durable::ConfigRow| ConfigVersionInfo {
         version: row.version,

@@ -65,7 +65,7 @@ pub(crate) use automation::lease_terms;
 pub(crate) use blob::{queued_script, stored};
 pub(crate) use buffers::buffers;
 pub(crate) use completions::Completions;
-pub(crate) use config::{config_text, config_versions};
+pub(crate) use config::{config_text, config_versions, gets_secrets};
 pub(crate) use fences::{fence_plan, fences};
 pub(crate) use history::{history_page, whole_history};
 pub(crate) use idle_gpus::idle_gpus;

@@ -55,8 +55,8 @@ const AGENT: [FenceKey; 7] = [
          confirm that the node is off. Use this for nodes with two power supplies."),
     key("Agent", Text, "", "A program in `AgentDir`, or an absolute path."),
     key("Parameters", Text, "",
-        "`name=value`, separated by spaces. `%n` is the node's name. Passwords are refused, because users can read the \
-         configuration."),
+        "`name=value`, separated by spaces. `%n` is the node's name. Only controllers and admin hosts get them. A password \
+         belongs in `PasswordFile`."),
     key("PasswordFile", Text, "",
         "A file on each controller's host. Only SlurmUser may read it. Its first line is given to the agent as `password`."),
     key("Timeout", Count(TIMEOUT_S_MAX), "20", "Seconds that one call may take, at most 600."),

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::extensions::optional_files;
+use super::public_fence::{self, FenceFile};
 use super::sent_scripts::is_script;
 use super::source::file_name;
 
@@ -11,11 +12,23 @@ pub const MAIN_FILE: &str = "slurm.conf";
 
 /// One hash for slurm.conf with its includes, in the order in which they were read, and one for each sister file and
 /// script, by name. Comments, empty lines, the location of the files and the password that copies lack do not count.
+/// The files that fence.conf includes count for fence.conf. Its public form has no hash, as if the host lacked the file.
 pub fn fingerprints<'a>(files: impl IntoIterator<Item = (&'a str, &'a str)>) -> BTreeMap<String, u64> {
     let mut all = BTreeMap::new();
-    for (path, text) in files {
+    let files: Vec<_> = files.into_iter().map(|(path, text)| (path.to_owned(), text.to_owned())).collect();
+    let fence_includes = FenceFile::of(&files).map(|fence| fence.includes).unwrap_or_default();
+    for (path, text) in &files {
+        if file_name(path) == public_fence::FILE && public_fence::is_public_form(text) {
+            continue;
+        }
         let has_own_hash = optional_files().any(|name| name == file_name(path)) || (is_script(text) && !all.is_empty());
-        let name = if has_own_hash { file_name(path) } else { MAIN_FILE };
+        let name = if fence_includes.contains(path) {
+            public_fence::FILE
+        } else if has_own_hash {
+            file_name(path)
+        } else {
+            MAIN_FILE
+        };
         let text = super::secrets::public_text(text);
         let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
         let lines = lines.filter(|line| super::relocate::included(line).is_none());

@@ -31,6 +31,20 @@ impl Config {
     }
 }
 
+/// The lines of the sister file `name` of a version, and the paths of the files that it includes. `text` is its text.
+pub(super) fn read_sister_alone(files: &[(String, String)], name: &str, text: &str) -> (Vec<Vec<Pair>>, Vec<String>) {
+    let (source, root) = (Stored(files), files.first().map_or("", |(path, _)| path));
+    let mut library = Library::new(&source, root, &super::keys::is_known);
+    let mut unreported = Findings::default();
+    // An include may need the name of the cluster.
+    if !lexer::included_paths(text).is_empty() {
+        library.read_root(root, &mut unreported);
+        library.files.clear();
+    }
+    let lines = library.read_sister(name, &mut unreported);
+    (lines, library.files.into_iter().skip(1).map(|(path, _)| path).collect())
+}
+
 /// Reads files through a [`Source`] and keeps what it read.
 pub(super) struct Library<'a> {
     source: &'a dyn Source,

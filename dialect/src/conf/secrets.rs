@@ -1,6 +1,8 @@
-//! What users and nodes must not read: the scripts of the controllers, and the password in `JobCompLoc`.
+//! What users and nodes must not read: the scripts of the controllers, the parameters of fence agents, and the password in
+//! `JobCompLoc`.
 
 use super::extensions::is_private;
+use super::public_fence::FenceFile;
 
 /// Stands in place of a password.
 pub const HIDDEN_PASSWORD: &str = "***";
@@ -8,7 +10,18 @@ pub const HIDDEN_PASSWORD: &str = "***";
 /// The files of a version that users and nodes get. The first one is slurm.conf.
 pub fn public_files(files: &[(String, String)]) -> Vec<(String, String)> {
     let public = files.iter().filter(|(path, _)| !is_private(path, &files[0].0));
-    public.map(|(path, text)| (path.clone(), public_text(text))).collect()
+    let mut public: Vec<_> = public.map(|(path, text)| (path.clone(), public_text(text))).collect();
+    let Some(fence) = FenceFile::of(files) else { return public };
+    let Some(fence_text) = fence.public_text() else { return public };
+    for (path, text) in &mut public {
+        if path == fence.path {
+            text.clone_from(&fence_text);
+        } else if fence.includes.contains(path) {
+            // Another file may include it too, if it has no settings.
+            text.clear();
+        }
+    }
+    public
 }
 
 /// It also changes comments, and lines that a later one overrides.

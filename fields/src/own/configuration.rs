@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use muster_dialect::conf::{Source, file_name};
+use muster_dialect::conf::{Source, complete_fence_text, file_name};
 use muster_proto::wire::{ConfigVersionInfo, HostConfig};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -30,7 +30,7 @@ impl From<ConfigVersionInfo> for ConfigVersion {
 }
 
 /// The files of a host. A sister file that it lacks is taken from the version in force: a host without fence.conf must not
-/// switch fencing off.
+/// switch fencing off. The unchanged public form of fence.conf stands for the complete file too.
 pub struct HostFiles<'a> {
     pub own: &'a dyn Source,
     pub in_force: &'a [(String, String)],
@@ -43,7 +43,8 @@ impl Source for HostFiles<'_> {
 
     fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
         let stored = self.in_force.iter().find(|(known, _)| file_name(known) == file_name(path));
-        Ok(self.own.read_if_present(path)?.or_else(|| stored.map(|(_, text)| text.clone())))
+        let Some(own) = self.own.read_if_present(path)? else { return Ok(stored.map(|(_, text)| text.clone())) };
+        Ok(Some(complete_fence_text(&own, self.in_force).unwrap_or(own)))
     }
 }
 

@@ -12,8 +12,11 @@ mod preempt;
 mod settings;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
-use muster_dialect::conf::{Config, FeatureHelpers, NodeKeys, Severity, Stored, Topologies, parse_changed};
+use muster_dialect::conf::{
+    Config, FeatureHelpers, NodeKeys, Severity, Stored, Topologies, parse_changed, public_files,
+};
 use muster_proto::durable::{ConfigFiles, PartitionRow};
 
 pub use node_line::NodeLine;
@@ -40,6 +43,8 @@ pub struct InForce {
     pub(crate) topologies: Topologies,
     /// helpers.conf, whatever the feature level is.
     pub(crate) helpers: Option<FeatureHelpers>,
+    /// Made once, because ten thousand nodes may ask for them.
+    public_files: OnceLock<ConfigFiles>,
 }
 
 impl InForce {
@@ -77,7 +82,13 @@ impl InForce {
             topologies: conf.topologies(),
             helpers: conf.feature_helpers(),
             conf,
+            public_files: OnceLock::new(),
         })
+    }
+
+    /// The files as users and nodes get them.
+    pub fn public_files(&self) -> &ConfigFiles {
+        self.public_files.get_or_init(|| public_files(&self.files.texts()).into_iter().collect())
     }
 
     /// Nodes, in the order of the files. Dynamic ones follow.

@@ -5,6 +5,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
+use muster_dialect::conf::public_files;
 use muster_proto::wire::{FencingToken, Registered, StoredConfig};
 use prost::Message;
 use tracing::warn;
@@ -65,8 +66,13 @@ impl ConfigCopy {
     }
 }
 
+/// A copy with secrets, which a leader of an older release has sent, counts as none. So the next leader replaces it.
 fn version_of(copy: &Registered) -> Option<StoredConfig> {
-    let fencing_token = copy.fencing_token.as_ref().filter(|_| copy.config.is_some())?;
+    let files = copy.config.as_ref()?.texts();
+    if public_files(&files) != files {
+        return None;
+    }
+    let fencing_token = copy.fencing_token.as_ref()?;
     let (cluster_id, generation) = (fencing_token.cluster_id.clone(), fencing_token.generation);
     Some(StoredConfig { cluster_id, generation, version: copy.config_version })
 }
@@ -104,6 +110,19 @@ mod tests {
         assert_eq!(first.version(), prepared(3), "a version without files does not replace the copy");
         first.update(&mut registered(4), |work| work());
         assert_eq!(open().version(), prepared(4));
+    }
+
+    #[test]
+    fn a_copy_with_the_parameters_of_fence_agents_is_asked_for_again() {
+        let files = [("slurm.conf", "ClusterName=x"), ("fence.conf", "NodeName=n1 Agent=a Parameters=community=hush")];
+        let files = files.map(|(path, text)| (path.to_owned(), text.to_owned())).to_vec();
+        let store = MemoryJournal::default();
+        for (files, known) in [(files.clone(), None), (public_files(&files), prepared(3))] {
+            let mut sent = Registered { config: Some(files.into_iter().collect()), ..registered(3) };
+            ConfigCopy::open(Arc::new(store.clone())).update(&mut sent, |work| work());
+            assert_eq!(ConfigCopy::open(Arc::new(store.clone())).version(), known);
+            assert!(stored_config(&store).is_some(), "the daemon can start with it");
+        }
     }
 
     #[test]

@@ -55,7 +55,7 @@ fn cancel(arguments: &Arguments<'_>, why: &str) -> u8 {
 
 /// `otherwise`: the message if the cluster sends none.
 fn change(body: request::Body, otherwise: &str, name: &str) -> u8 {
-    with_site(|_, reach| match block_on(reach.client.call(body)) {
+    with_site(|_, reach| match block_on(reach.client.as_host().call(body)) {
         Ok(reply::Body::Done(done)) if !done.message.is_empty() => print(&format!("{}\n", done.message)),
         Ok(_) => print(&format!("{otherwise}\n")),
         Err(error) => {

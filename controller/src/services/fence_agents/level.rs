@@ -35,6 +35,7 @@ impl<'a> FenceLevel<'a> {
                 words.push(why);
             }
         }
+        let failed_orders = words.len();
         let mut off = !self.devices.is_empty();
         for device in &self.devices {
             match self.state(device, until).await {
@@ -47,6 +48,12 @@ impl<'a> FenceLevel<'a> {
                     off = false;
                     words.push(why);
                 }
+            }
+        }
+        if off {
+            // Users see these words in the node's reason, and the error of an agent may quote its parameters.
+            for why in words.drain(..failed_orders) {
+                tracing::warn!(node = self.node, "the node is off, although the order has failed: {why}");
             }
         }
         FenceResult { off, word: words.join("; ") }

@@ -24,7 +24,8 @@ pub(super) async fn files_of(reach: &Reach, version: &str) -> Result<ConfigFiles
 }
 
 async fn ask(reach: &Reach, show: u64) -> Result<ConfigVersionList, Refusal> {
-    match reach.client.call(request::Body::ConfigVersions(ConfigVersions { show })).await {
+    let client = if show == 0 { &reach.client } else { reach.client.as_host() };
+    match client.call(request::Body::ConfigVersions(ConfigVersions { show })).await {
         Ok(reply::Body::ConfigVersions(list)) => Ok(list),
         other => Err(Refusal::of(&other.err().unwrap_or_else(unexpected), "the configuration")),
     }
