@@ -75,6 +75,7 @@ fn main() {
         .boxed(".muster.durable.NodeRow.feature_state")
         .boxed(".muster.durable.NodeRow.energy")
         .boxed(".muster.durable.Attempt.asked_size")
+        .boxed(".muster.durable.Attempt.billed_as")
         .boxed(".muster.durable.Attempt.interruption")
         .boxed(".muster.durable.Attempt.profile")
         .boxed(".muster.durable.Attempt.launch_error")

@@ -38,6 +38,11 @@ impl Call<'_> {
         if !self.has(Feature::MoveInStages) {
             import.stage = None;
         }
+        if !self.has(Feature::SizesOfRuns) {
+            for run in &mut import.runs {
+                run.is_resized = false;
+            }
+        }
         let spans = import.node_time.iter().flat_map(|time| &time.spans).map(|span| span.start_s);
         let first_s = import.runs.iter().map(|run| run.start_s).chain(spans).filter(|start_s| *start_s != 0).min();
         import.utc_offsets_s = first_s.map(|it| utc_offsets_s(it, self.member.now_ms() / 1_000)).unwrap_or_default();

@@ -74,13 +74,11 @@ fn end_estimate_ms(job: &Job, attempt: Option<&Attempt>, limit: u32) -> u64 {
 
 /// Elapsed time without suspensions. Once the run is over, it is the difference of whole seconds, as its usage is.
 fn run_ms(attempt: &Attempt, job_end_ms: u64, now_ms: u64) -> u64 {
-    let whole = |ms: u64| ms / 1_000 * 1_000;
-    let (start, end) = match if attempt.end_ms == 0 { job_end_ms } else { attempt.end_ms } {
-        0 => return now_ms.saturating_sub(began_ms(attempt)).saturating_sub(attempt.suspended_until(now_ms)),
-        _ if attempt.start_ms == 0 => return 0,
-        end => (attempt.start_ms, end),
-    };
-    whole(end).saturating_sub(whole(start)).saturating_sub(whole(attempt.suspended_until(end)))
+    match if attempt.end_ms == 0 { job_end_ms } else { attempt.end_ms } {
+        0 => now_ms.saturating_sub(began_ms(attempt)).saturating_sub(attempt.suspended_until(now_ms)),
+        _ if attempt.start_ms == 0 => 0,
+        end_ms => attempt.running_s(attempt.start_ms..end_ms) * 1_000,
+    }
 }
 
 /// "[3-20%4]", in full length: the command cuts it.

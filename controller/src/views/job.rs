@@ -97,8 +97,11 @@ pub(super) fn row(context: &DisplayContext, job: &Job) -> JobRow {
         ..job.row.clone()
     };
     row.attempts.drain(..row.attempts.len().saturating_sub(1));
-    // Only a listing with `in_detail` has the profile, which may be larger than the rest of the row.
-    row.attempts.iter_mut().for_each(|attempt| attempt.profile = None);
+    // These may be larger than the rest of the row. Only the history has the pauses, and with `in_detail` the profile.
+    for attempt in &mut row.attempts {
+        attempt.profile = None;
+        attempt.pauses.clear();
+    }
     // JSON takes the ids of resources from `tracked`. The other values are in the fields beside the row.
     if let Some(values) = &mut row.run_values {
         **values = RunValues { tracked: std::mem::take(&mut values.tracked), ..RunValues::default() };

@@ -1,4 +1,4 @@
-//! The history in pages: the same rows as one answer of 0.5.0, each run once, and no cost for the user's other requests.
+//! The history in pages: the same rows as one answer, each run once, and no cost for the user's other requests.
 
 use std::collections::BTreeMap;
 
@@ -55,10 +55,7 @@ impl Listing {
     /// Returns the number of rows that the controller has sent.
     async fn read_page(&mut self, client: &Client) -> usize {
         let question = self.next.take().unwrap();
-        let reply::Body::PackedJobs(list) = call(client, request::Body::ListHistory(question.clone())).await else {
-            panic!("no page")
-        };
-        let page = PackedJobs::read(list, "test").unwrap();
+        let page = PackedJobs::read(page(client, &question).await, "test").unwrap();
         self.next = next_page(&question, &page).unwrap();
         self.pages.read(&page).unwrap();
         page.len()
@@ -69,7 +66,7 @@ impl Listing {
             self.read_page(client).await;
         }
         let Taken { query, runs } = self.pages.sink;
-        runs.into_sorted(&self.pages.later_runs, query.duplicates).into_iter().map(|run| run.value).collect()
+        runs.into_sorted(query.duplicates).into_iter().map(|run| run.value).collect()
     }
 }
 
@@ -78,33 +75,50 @@ async fn whole(client: &Client, question: ListHistory) -> Vec<Job> {
     Job::all(list.jobs, list.now_ms, "test")
 }
 
-/// What a controller of 0.5.0 sends: it knows no conditions, and takes the last run of each job before the command filters.
-async fn answer_of_0_5_0(client: &Client, query: &RunQuery) -> Vec<Job> {
-    let mut runs = whole(client, ListHistory { duplicates: true, conditions: None, ..query.question() }).await;
+/// What `sacct` has to list, from all runs in one answer. Only the runs that match hide each other.
+async fn expected_listing(client: &Client, query: &RunQuery) -> Vec<(String, u32)> {
+    let mut runs = whole(client, ListHistory { conditions: None, ..query.question() }).await;
+    runs.retain(|job| query.takes(job));
     runs.sort_by_key(|job| (job.row.sluid, job.row.restarts));
     if !query.duplicates {
         let newest: BTreeMap<u64, Job> = runs.into_iter().map(|job| (job.row.sluid, job)).collect();
         runs = newest.into_values().collect();
-    }
-    runs.sort_by_key(|job| (job.row.submit_ms, job.row.job_id, job.row.array_task));
-    runs
-}
-
-/// What `sacct` of 0.5.0 makes of that answer.
-fn listing_of_0_5_0(query: &RunQuery, mut runs: Vec<Job>) -> Vec<(String, u32)> {
-    runs.retain(|job| query.takes(job));
-    if !query.duplicates {
         keep_newest_of_each_id(&mut runs, Submission::of);
     }
     runs.sort_by_key(|job| {
         let is_rest = job.row.array_job_id != 0 && job.row.array_task.is_none();
         (job.row.submit_ms, job.order() | if is_rest { u32::MAX.into() } else { 0 }, job.row.sluid)
     });
-    ids(&runs)
+    runs.iter().map(|job| (job.id(), job.row.restarts)).collect()
 }
 
-fn ids(runs: &[Job]) -> Vec<(String, u32)> {
-    runs.iter().map(|job| (job.id(), job.row.restarts)).collect()
+/// `sacct` of 0.6.0 drops only the earlier runs that a page names.
+async fn listing_of_0_6_0(client: &Client, query: &RunQuery) -> Vec<(String, u32)> {
+    let mut next = Some(first_page(ListHistory { duplicates: query.duplicates, max_rows: 7, ..query.question() }));
+    let (mut runs, mut later_runs) = (Vec::new(), Vec::new());
+    while let Some(question) = next {
+        let list = JobList::decode(page(client, &question).await).unwrap();
+        runs.extend(Job::all(list.jobs, list.now_ms, "test").into_iter().filter(|job| query.takes(job)));
+        let end = list.page_end.unwrap();
+        later_runs.extend(end.later_runs);
+        next = end.next.map(|page| ListHistory { page: Some(page), ..question });
+    }
+    runs.retain(|job| !later_runs.iter().any(|it| it.sluid == job.row.sluid && it.restarts > job.row.restarts));
+    if !query.duplicates {
+        keep_newest_of_each_id(&mut runs, Submission::of);
+    }
+    let mut list = RunList::default();
+    for job in &runs {
+        list.push(ListedRun::of(RunId::of(&job.row), job, (job.id(), job.row.restarts)));
+    }
+    list.into_sorted(true).into_iter().map(|run| run.value).collect()
+}
+
+async fn page(client: &Client, question: &ListHistory) -> Bytes {
+    let reply::Body::PackedJobs(list) = call(client, request::Body::ListHistory(question.clone())).await else {
+        panic!("no page")
+    };
+    list
 }
 
 async fn cluster_with(lines: &str) -> Controller {
@@ -224,7 +238,7 @@ impl Options {
 }
 
 #[tokio::test]
-async fn pages_give_the_rows_and_the_order_of_0_5_0() {
+async fn pages_give_the_last_matching_runs_in_the_order_of_their_submission() {
     let controller = cluster_with("MinJobAge=1\nAccountingStorageType=accounting_storage/slurmdbd\n").await;
     let (root, alice) = (client(0, &controller), client(ALICE, &controller));
     let mut random = TestRunner::deterministic();
@@ -241,10 +255,8 @@ async fn pages_give_the_rows_and_the_order_of_0_5_0() {
     for _ in 0..150 {
         let options = Options::any().new_tree(&mut random).unwrap().current();
         let query = options.query();
-        let answer = answer_of_0_5_0(&root, &query).await;
-        let for_older_command = whole(&root, ListHistory { conditions: None, ..query.question() }).await;
-        assert_eq!(ids(&for_older_command), ids(&answer), "{options:?}");
-        let expected = listing_of_0_5_0(&query, answer);
+        let expected = expected_listing(&root, &query).await;
+        assert_eq!(listing_of_0_6_0(&root, &query).await, expected, "{options:?}");
         assert_eq!(Listing::new(query, 7).finish(&root).await, expected, "{options:?}");
         listed += expected.len();
     }
@@ -324,6 +336,23 @@ async fn a_job_that_is_requeued_between_two_pages_has_each_run_once() {
     all.sort();
     assert_eq!(all, ["1/0", "1/1", "2/0", "2/1"]);
     assert_eq!(runs(newest.finish(&root).await), ["1/1", "2/1"]);
+    controller.stop().await;
+}
+
+#[tokio::test]
+async fn a_later_run_hides_an_earlier_one_only_if_it_is_listed() {
+    let controller = cluster_with("").await;
+    let root = client(0, &controller);
+    submit(&root, "a").await;
+    cancel(&root, target(1, None)).await;
+    requeue(&root, 1).await;
+    for (jobs, states, restarts) in [(vec![], vec![], 0), (vec![], vec!["CA"], 0), (vec![1], vec![], 1)] {
+        let options =
+            Options { jobs, users: vec![], names: vec![], nodes: vec![], states, period_s: (0, 0), duplicates: false };
+        let expected = [("1".to_owned(), restarts)];
+        assert_eq!(Listing::new(options.query(), 1).finish(&root).await, expected, "{options:?}");
+        assert_eq!(listing_of_0_6_0(&root, &options.query()).await, expected, "{options:?}");
+    }
     controller.stop().await;
 }
 

@@ -5,6 +5,7 @@
 
 mod absent_nodes;
 mod accounting;
+mod billing;
 mod closed_port;
 mod damaged_rows;
 mod doors;

@@ -27,7 +27,8 @@ impl Completion {
 
     fn progress(&self) -> Vec<(&'static str, Json)> {
         let (row, date) = (&self.job.row, |ms| Json::from(iso(ms, &TimeZone::UTC)));
-        let elapsed_s = (row.end_ms / 1_000).saturating_sub(self.start_ms() / 1_000);
+        // As in sacct, without the time in suspension.
+        let elapsed_s = self.job.info.run_ms / 1_000;
         vec![
             ("@eligible", date(row.eligible_ms)),
             ("@end", date(row.end_ms)),

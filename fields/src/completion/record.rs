@@ -3,13 +3,14 @@
 use jiff::tz::TimeZone;
 use muster_dialect::date;
 use muster_dialect::sluid::sluid;
+use muster_dialect::state::JobState;
 use muster_dialect::time::TimeLimit;
 
 use crate::field::{Record, by_name};
 use crate::records::{HISTORY, JOBS, Job};
 use crate::value::Value;
 
-/// A run that is over, or a job that was cancelled while it waited.
+/// A run that is over, an earlier size of a run, or a job that was cancelled while it waited.
 #[derive(Clone, Debug, Default)]
 pub struct Completion {
     pub job: Job,
@@ -21,9 +22,12 @@ pub struct Completion {
 
 impl Completion {
     /// The same in each delivery: cluster, tag, SLUID, and the number of the run. The tag tells two clusters of one name apart,
-    /// which count their SLUIDs alike.
+    /// which count their SLUIDs alike. The record of an earlier size also has the number of that size.
     pub fn id(&self) -> String {
-        let run = format!("{}-{}", sluid(self.job.row.sluid), self.job.row.restarts + 1);
+        let mut run = format!("{}-{}", sluid(self.job.row.sluid), self.job.row.restarts + 1);
+        if let Some(attempt) = self.job.attempt().filter(|attempt| attempt.is_resized) {
+            run += &format!(".{}", attempt.size_number + 1);
+        }
         match self.job.row.cluster_tag {
             0 => format!("{}-{run}", self.job.cluster),
             tag => format!("{}-{tag:016x}-{run}", self.job.cluster),
@@ -46,7 +50,11 @@ impl Completion {
     }
 
     pub(super) fn state(&self) -> &'static str {
-        if self.job.is_pending() { "REQUEUED" } else { self.job.status().base.long() }
+        match self.job.status().base {
+            _ if self.job.is_resized() => "RESIZING",
+            JobState::Pending => "REQUEUED",
+            base => base.long(),
+        }
     }
 
     /// Without a run, its end.

@@ -4,6 +4,7 @@ use muster_dialect::tres::{GPU, TresList, TresName};
 use muster_proto::durable::{Attempt, Profile, StepProgress};
 use muster_proto::measures::cpu_ms;
 
+use super::allocated::{Allocated, gpus_of_share};
 use super::idle_parts::IdleParts;
 use super::measured::{is_cpu_time_complete, is_memory_lower_bound, used_mem_bytes};
 use crate::records::Job;
@@ -47,7 +48,7 @@ impl Efficiency {
         let measured = runs.iter().filter(|job| used_cpu_ms(job).is_some());
         Self {
             elapsed_s: runs.iter().map(|job| job.info.run_ms / 1_000).max().unwrap_or(0),
-            allocated_cpu_s: measured.map(|job| job.info.run_ms / 1_000 * u64::from(job.info.num_cpus)).sum(),
+            allocated_cpu_s: measured.map(|job| Allocated::cpu_s(job)).sum(),
             used_cpu_ms: runs.iter().filter_map(|job| used_cpu_ms(job)).reduce(u64::saturating_add),
             used_mem_bytes: runs.iter().filter_map(|job| used_mem_bytes(job)).max(),
             is_cpu_lower_bound: !runs.iter().all(|job| is_cpu_time_complete(job)),
@@ -66,7 +67,7 @@ pub(super) fn profile(job: &Job) -> Option<&Profile> {
 }
 
 /// A job that waits again still has the attempt of its last run, which has a record of its own.
-fn attempt_of_run(job: &Job) -> Option<&Attempt> {
+pub(super) fn attempt_of_run(job: &Job) -> Option<&Attempt> {
     job.attempt().filter(|_| !job.is_pending() || job.is_requeued_run())
 }
 
@@ -75,7 +76,7 @@ pub(super) fn gpus(job: &Job) -> u64 {
         return gpus_in(&job.info.tres);
     }
     let nodes = attempt_of_run(job).and_then(|it| it.allocation.as_ref()).into_iter().flat_map(|it| &it.nodes);
-    nodes.flat_map(|node| &node.gres).filter(|gres| gres.name == GPU).map(|gres| gres.count).sum()
+    nodes.map(gpus_of_share).sum()
 }
 
 /// An imported run has its nodes and resources only as text.

@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::advice::NextRun;
+use super::allocated::Allocated;
 use super::efficiency::{gpus, profile};
 use super::measured::{is_cpu_time_complete, is_memory_lower_bound, used_mem_bytes};
 use super::use_over_time::UseOverTime;
@@ -30,7 +31,7 @@ pub struct JobUsage {
     /// Null: unlimited.
     time_limit_s: Option<u32>,
     elapsed_s: u64,
-    /// `cpus` times `elapsed_s`.
+    /// CPUs times seconds, over all sizes that the job has had.
     allocated_cpu_s: u64,
     /// The sum of the steps.
     used_cpu_ms: Option<u64>,
@@ -115,7 +116,7 @@ impl JobUsage {
             next_run: NextRun::of(std::slice::from_ref(job)),
             time_limit_s: Some(info.effective_time_limit_s).filter(|limit| *limit != u32::MAX),
             elapsed_s,
-            allocated_cpu_s: elapsed_s.saturating_mul(info.num_cpus.into()),
+            allocated_cpu_s: Allocated::cpu_s(job),
             used_cpu_ms: steps.iter().filter_map(|step| step.used_cpu_ms).reduce(u64::saturating_add),
             used_mem_bytes: steps.iter().filter_map(|step| step.used_mem_bytes).chain(used_mem_bytes(job)).max(),
             is_cpu_lower_bound: lacks_nodes || (job.row.end_ms != 0 && !is_cpu_time_complete(job)),

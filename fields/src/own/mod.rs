@@ -5,6 +5,7 @@
 mod account_tree;
 mod advice;
 mod alerts;
+mod allocated;
 mod audit;
 pub mod automation;
 mod configuration;

@@ -8,7 +8,8 @@ use muster_proto::wire::ListHistory;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::efficiency::{gpus, profile, used_cpu_ms};
+use super::allocated::Allocated;
+use super::efficiency::{profile, used_cpu_ms};
 use super::measured::{is_cpu_time_complete, used_mem_bytes};
 use super::report_scope::ReportScope;
 use crate::records::{Job, RunSink};
@@ -107,23 +108,25 @@ impl RunSink for WasteSums {
 impl WasteRow {
     fn add(&mut self, job: &Job) {
         let hours = job.info.run_ms as f64 / MS_IN_HOUR;
-        let cpu_hours = hours * f64::from(job.info.num_cpus);
-        let mem_gib = job.info.mem_mib as f64 / 1_024.0;
+        let allocated = Allocated::of(job, job.info.run_ms);
+        let cpu_hours = allocated.cpu_ms as f64 / MS_IN_HOUR;
+        let mem_gib_hours = allocated.mem_mib_ms as f64 / 1_024.0 / MS_IN_HOUR;
         let measured = profile(job).map(|it| it.total()).filter(|it| it.gpu_measured_ms != 0);
         let idle_gpu_hours = measured.map(|it| it.gpu_measured_ms.saturating_sub(it.gpu_busy_ms) as f64 / MS_IN_HOUR);
         // The share of a node that has not reported is unknown, and not idle.
         let (cpu_ms, mem_bytes) =
             if is_cpu_time_complete(job) { (used_cpu_ms(job), used_mem_bytes(job)) } else { (None, None) };
         let idle_cpu_hours = cpu_ms.map(|ms| (cpu_hours - ms as f64 / MS_IN_HOUR).max(0.0));
-        let unused_gib = mem_bytes.map(|bytes| (mem_gib - bytes as f64 / f64::from(1 << 30)).max(0.0));
+        let unused_gib_hours =
+            mem_bytes.map(|bytes| (mem_gib_hours - hours * bytes as f64 / f64::from(1 << 30)).max(0.0));
         self.runs += 1;
-        self.gpu_hours += hours * gpus(job) as f64;
+        self.gpu_hours += allocated.gpu_ms as f64 / MS_IN_HOUR;
         self.measured_gpu_hours += measured.map_or(0.0, |it| it.gpu_measured_ms as f64 / MS_IN_HOUR);
         self.cpu_hours += cpu_hours;
-        self.mem_gib_hours += hours * mem_gib;
+        self.mem_gib_hours += mem_gib_hours;
         add_known(&mut self.idle_gpu_hours, idle_gpu_hours);
         add_known(&mut self.idle_cpu_hours, idle_cpu_hours);
-        add_known(&mut self.unused_mem_gib_hours, unused_gib.map(|gib| gib * hours));
+        add_known(&mut self.unused_mem_gib_hours, unused_gib_hours);
         let idle_hours = (idle_gpu_hours.unwrap_or(0.0), idle_cpu_hours.unwrap_or(0.0));
         let place = (job.row.submit_ms, job.row.job_id, job.row.array_task);
         if idle_hours > self.worst_hours || (idle_hours == self.worst_hours && place < self.worst_place) {

@@ -165,17 +165,34 @@ impl Job {
                 end => end.min(end_ms),
             };
         };
+        let has_run = has_begun(&self.row);
         if let Some(attempt) = self.row.attempts.last_mut() {
+            // What is known of its suspensions may depend on its times, which change now.
+            attempt.pauses = attempt.ended_pauses().to_vec();
+            let has_run = has_run && attempt.start_ms != 0;
             if attempt.start_ms == 0 {
                 attempt.start_ms = attempt.placed_ms.max(self.row.end_ms);
             }
             cut(&mut attempt.start_ms, &mut self.row.end_ms);
-            let until_ms = if self.row.end_ms == 0 { end_ms } else { self.row.end_ms };
-            self.info.run_ms = self.info.run_ms.min((until_ms / 1000).saturating_sub(attempt.start_ms / 1000) * 1000);
+            let time_ms = attempt.start_ms..if attempt.end_ms == 0 { end_ms } else { attempt.end_ms.min(end_ms) };
+            self.info.run_ms = if has_run { attempt.running_s(time_ms.clone()) * 1_000 } else { 0 };
+            for step in self.info.steps.iter_mut().filter_map(|info| info.step.as_mut()?.progress.as_mut()) {
+                let whole_ms = (step.start_ms, step.end_ms);
+                let mut suspended_ms = step.suspended_until(Some(attempt), now_ms);
+                cut(&mut step.start_ms, &mut step.end_ms);
+                if (step.start_ms, step.end_ms) != whole_ms {
+                    let until_ms = if step.end_ms == 0 { end_ms } else { step.end_ms };
+                    suspended_ms = suspended_ms.min(attempt.suspended_s(step.start_ms..until_ms) * 1_000);
+                }
+                (step.suspended_at_start_ms, step.suspended_at_end_ms) = (0, Some(suspended_ms));
+            }
+            (attempt.suspended_ms, attempt.suspended_since_ms) = (attempt.suspended_s(time_ms) * 1_000, 0);
         }
-        for step in self.info.steps.iter_mut().filter_map(|info| info.step.as_mut()?.progress.as_mut()) {
-            cut(&mut step.start_ms, &mut step.end_ms);
-        }
+    }
+
+    /// Whether the record is of an earlier size of its run.
+    pub(crate) fn is_resized(&self) -> bool {
+        has_begun(&self.row) && self.attempt().is_some_and(|attempt| attempt.is_resized)
     }
 
     /// As in Slurm, the signal with which the cluster ended a job is shown only for its steps.
@@ -210,6 +227,7 @@ impl Job {
     /// `CANCELLED by 1000` names the user. Accounting has no COMPLETING, so such a job shows only its base state.
     pub(crate) fn run_state(&self) -> Value<'static> {
         match self.status().base {
+            _ if self.is_resized() => Value::Text("RESIZING".into()),
             _ if self.is_requeued_run() => Value::Text("REQUEUED".into()),
             JobState::Cancelled if self.row.cancelled_by_set => made(format!("CANCELLED by {}", self.row.cancelled_by)),
             base => Value::Text(base.long().into()),

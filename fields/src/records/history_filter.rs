@@ -2,7 +2,7 @@
 
 use std::ops::RangeInclusive;
 
-use muster_dialect::state::{JobState, StateFilter};
+use muster_dialect::state::{JobFlags, JobState, StateFilter};
 
 use super::filter::JobFilter;
 use super::history_fields::{START_FLAGS, has_start_flags};
@@ -72,9 +72,17 @@ impl RunFilter {
 }
 
 /// sacct(1): a question by time lists the jobs that were eligible to run by the end of the period.
-pub(super) fn was_eligible(job: &Job, period_ms: &RangeInclusive<u64>) -> bool {
-    has_begun(&job.row)
-        || ((1..=job.now_ms.min(*period_ms.end())).contains(&job.eligible_ms()) && !job.waits_for_tasks())
+/// A question by state also finds a job that was cancelled before it became eligible.
+pub fn is_listed_by_time(job: &Job, period_ms: &RangeInclusive<u64>, is_by_state: bool) -> bool {
+    if is_by_state && (has_begun(&job.row) || job.status().base.is_finished()) {
+        return true;
+    }
+    let was_eligible = (1..=job.now_ms.min(*period_ms.end())).contains(&job.eligible_ms());
+    if has_begun(&job.row) {
+        was_eligible || job.run_start_ms() <= *period_ms.end()
+    } else {
+        was_eligible && !job.waits_for_tasks()
+    }
 }
 
 fn is_within(wanted: &Option<RangeInclusive<u32>>, own: u32) -> bool {
@@ -92,11 +100,32 @@ fn was_in(job: &Job, state: RunState, period_ms: &RangeInclusive<u64>) -> bool {
     // Without a start of the period, every job has waited in it. Then the present state counts.
     let has_start = *period_ms.start() != 0;
     match state {
-        RunState::Requeued => job.status().base == JobState::Pending && has_begun(&job.row),
+        RunState::Requeued => job.status().base == JobState::Pending && has_begun(&job.row) && !job.is_resized(),
         RunState::Of(StateFilter::Base(JobState::Pending)) if has_start => {
             meets(job.row.submit_ms, if start_ms == 0 { end_ms } else { start_ms })
         }
         RunState::Of(StateFilter::Base(JobState::Running)) if has_start => start_ms != 0 && meets(start_ms, end_ms),
+        RunState::Of(filter) if job.is_resized() => {
+            let is_meant = [StateFilter::Flag(JobFlags::RESIZING), StateFilter::All].contains(&filter);
+            is_meant && end_ms / 1_000 <= period_ms.end() / 1_000
+        }
         RunState::Of(filter) => filter.matches(job.status()) && end_ms / 1_000 <= period_ms.end() / 1_000,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_proto::durable::{Attempt, JobRow};
+
+    use super::*;
+
+    #[test]
+    fn a_run_that_became_eligible_after_a_period_is_not_of_that_period() {
+        let attempts = vec![Attempt { number: 2, start_ms: 9_000, ..Attempt::default() }];
+        let state = JobState::Running.code();
+        let row = JobRow { state, restarts: 1, submit_ms: 2_000, eligible_ms: 7_000, attempts, ..JobRow::default() };
+        let job = Job { row, now_ms: 10_000, ..Job::default() };
+        let is_listed = |end_ms| is_listed_by_time(&job, &period_ms(1_000, end_ms), false);
+        assert_eq!([5_000, 8_000, 0].map(is_listed), [false, true, true]);
     }
 }

@@ -10,7 +10,7 @@ use super::job_values::{het_offset, is_held, pending_tasks};
 use super::step_files::given;
 use crate::field::Field;
 use crate::key::Shape::{self, Flag, Hosts, Number, Optional, Text, Words};
-use crate::value::{Value, limit, made, number, text};
+use crate::value::{Value, limit, made, number, text, words};
 
 const fn job(path: &'static str, shape: Shape, take: OfJob) -> Field<Run> {
     field("", 0, Some(take), None).json(path, shape)
@@ -44,6 +44,7 @@ pub(crate) const FIELDS: &[Field<Run>] = &[
     job("script", Text, |j| text(&j.stored_script)),
     // Without the user of "CANCELLED by 1000".
     job("state/current", Words, |j| match j.run_state() {
+        _ if j.is_resized() => words([(true, "PENDING"), (true, "RESIZING")]),
         Value::Text(state) => made(state.split(' ').take(1).collect()),
         other => other,
     }),

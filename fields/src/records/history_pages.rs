@@ -1,16 +1,16 @@
 //! Reads the answer to `ListHistory` page by page (docs/adr/0094).
 //!
 //! The queue comes first and the history after it, so a run that ends meanwhile is in at least one of them. This module
-//! passes each run on once. What it keeps for that grows with the queue and with the requeued jobs, and not with all runs.
+//! passes each run on once. What it keeps for that grows with the queue, and not with all runs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{JobRow, TaskRange};
-use muster_proto::wire::{HistoryPage, LaterRun, ListHistory};
+use muster_proto::wire::{HistoryPage, ListHistory};
 
-use super::job::Job;
+use super::job::{Job, has_begun};
 use super::packed::PackedJobs;
 
 /// The memory of one entry in a map of this module, with the unused part of its node.
@@ -31,32 +31,20 @@ pub enum PageError {
     OlderController,
 }
 
-/// One run of a job.
+/// One run of a job, or one size of it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RunId {
     pub sluid: u64,
     pub restarts: u32,
-    /// The record stands for several tasks of an array.
-    is_array: bool,
-}
-
-/// The newest run of each requeued job. A sink that has not asked for `duplicates` drops the runs before these.
-#[derive(Default)]
-pub struct LaterRuns {
-    /// Restarts by SLUID.
-    wanted: BTreeMap<u64, u32>,
-    /// See `LaterRun.hides_only_arrays`.
-    of_arrays: BTreeMap<u64, u32>,
+    size_number: u32,
 }
 
 /// See the module.
 pub struct HistoryPages<S> {
     pub sink: S,
-    pub later_runs: LaterRuns,
     /// Whether `PrivateData` lets the reader see only some jobs.
     pub hides_jobs: bool,
-    /// SLUIDs and restarts.
-    from_queue: BTreeSet<(u64, u32)>,
+    from_queue: BTreeSet<RunId>,
     /// The tasks that were listed as a part of their array, by its SLUID. They may get records of their own meanwhile.
     waiting_tasks: BTreeMap<u64, Vec<TaskRange>>,
 }
@@ -79,13 +67,7 @@ pub fn next_page(asked: &ListHistory, answer: &PackedJobs) -> Result<Option<List
 
 impl<S: RunSink> HistoryPages<S> {
     pub fn new(sink: S) -> Self {
-        Self {
-            sink,
-            later_runs: LaterRuns::default(),
-            hides_jobs: false,
-            from_queue: BTreeSet::new(),
-            waiting_tasks: BTreeMap::new(),
-        }
+        Self { sink, hides_jobs: false, from_queue: BTreeSet::new(), waiting_tasks: BTreeMap::new() }
     }
 
     /// Takes the next page.
@@ -102,16 +84,12 @@ impl<S: RunSink> HistoryPages<S> {
             }
             self.sink.add(job, encoded);
         }
-        for later in page.page_end.iter().flat_map(|end| &end.later_runs) {
-            self.later_runs.add(later);
-        }
         Ok(())
     }
 
     /// The memory that it takes beside its sink.
     pub fn bytes(&self) -> usize {
-        let later_runs = self.later_runs.wanted.len() + self.later_runs.of_arrays.len();
-        (later_runs + self.from_queue.len() + 4 * self.waiting_tasks.len()) * ENTRY_BYTES
+        (self.from_queue.len() + 4 * self.waiting_tasks.len()) * ENTRY_BYTES
     }
 
     fn was_listed(&self, row: &JobRow) -> bool {
@@ -121,11 +99,11 @@ impl<S: RunSink> HistoryPages<S> {
         {
             return true;
         }
-        self.from_queue.contains(&(row.sluid, row.restarts))
+        self.from_queue.contains(&RunId::of(row))
     }
 
     fn note_queued(&mut self, row: &JobRow) {
-        self.from_queue.insert((row.sluid, row.restarts));
+        self.from_queue.insert(RunId::of(row));
         if row.state == JobState::Pending.code() && !row.pending_tasks.is_empty() {
             self.waiting_tasks.insert(row.sluid, row.pending_tasks.clone());
         }
@@ -134,20 +112,7 @@ impl<S: RunSink> HistoryPages<S> {
 
 impl RunId {
     pub fn of(row: &JobRow) -> Self {
-        Self { sluid: row.sluid, restarts: row.restarts, is_array: row.array_job_id != 0 && row.array_task.is_none() }
-    }
-}
-
-impl LaterRuns {
-    /// Whether the job of this run has a later one.
-    pub fn hide(&self, run: RunId) -> bool {
-        let has_later = |runs: &BTreeMap<u64, u32>| runs.get(&run.sluid).is_some_and(|later| *later > run.restarts);
-        has_later(&self.wanted) || (run.is_array && has_later(&self.of_arrays))
-    }
-
-    fn add(&mut self, later: &LaterRun) {
-        let runs = if later.hides_only_arrays { &mut self.of_arrays } else { &mut self.wanted };
-        let restarts = runs.entry(later.sluid).or_default();
-        *restarts = later.restarts.max(*restarts);
+        let attempt = row.attempts.last().filter(|_| has_begun(row));
+        Self { sluid: row.sluid, restarts: row.restarts, size_number: attempt.map_or(0, |it| it.size_number) }
     }
 }

@@ -10,7 +10,7 @@ use muster_proto::durable::JobTarget;
 use muster_proto::wire::ListHistory;
 
 use super::history::Run;
-use super::history_filter::{RunFilter, period_ms, was_eligible};
+use super::history_filter::{RunFilter, is_listed_by_time, period_ms};
 use super::history_pages::RunSink;
 use super::job::Job;
 use crate::request::target;
@@ -87,7 +87,9 @@ impl RunQuery {
             states: Vec::new(),
             names: self.names.clone(),
             max_rows: 0,
-            duplicates: self.duplicates,
+            // `RunList` drops the earlier runs.
+            duplicates: true,
+            by_size: true,
             only_eligible: self.jobs.is_empty() && self.filter.states.is_empty(),
             packed: false,
             page: None,
@@ -115,10 +117,7 @@ impl RunQuery {
         let period_ms = period_ms(self.start_ms, self.end_ms);
         let names_it = |id: &JobSpec| id.job.saturating_add(id.het.unwrap_or(0)) == job.row.job_id;
         let is_wanted = match self.jobs.is_empty() {
-            // A question by state also finds a job that was cancelled before it became eligible.
-            true => {
-                was_eligible(job, &period_ms) || (!self.filter.states.is_empty() && job.status().base.is_finished())
-            }
+            true => is_listed_by_time(job, &period_ms, !self.filter.states.is_empty()),
             false => self.whole_het_jobs != Some(false) || job.row.het_job_id == 0 || self.jobs.iter().any(names_it),
         };
         is_wanted && self.filter.takes(job, &period_ms)

@@ -233,7 +233,7 @@ features! {
     ShortenedRestarts = 14, "A job that recovers from a fault runs until a coming reservation begins, and is requeued then.";
     LicensesUntilReleased = 15, "A run that has ended keeps its licenses until no process of it is left.";
     EveryFailedEpilog = 15, "Every failed epilog drains its node.";
-    SizesOfRuns = 15, "A job that shrinks has a record in the history for each size.";
+    SizesOfRuns = 15, "A run keeps each of its sizes, the times of its suspensions, and the account that it had before a requeue.";
     ForeignAccounts = 15, "Without enforcement, a job that names an account which its user lacks gets the user's default account.";
     UnjoinedNodesStayOn = 15, "No node is switched off that has neither registered nor been switched on by Muster.";
     ImportsWithoutAccounting = 15, "A cluster without accounting takes the next job id and the stage of a move from an import.";

@@ -21,6 +21,7 @@ known! {
         AccountRow AccountingChange AccountingEffect AddAccounts AddQos AddUsers AssociationFilter AssociationRow
         AssociationSettings ChangeAccounting Coordinators Limit ModifyAccounts ModifyQos ModifyUsers NameChanges
         Preempt QosNames QosRow QosSettings TopJobs UserRow WorkloadKeys
+        BilledAs EarlierSize Pause
         ClusterEvent JobAmendment ModifyJobs NodeEvent PastJob RecordRow ReservationHolder ReservedTime Transaction
         AdvanceReboots ArrayMailRow CallRow ClearTriggers ControllerStatus CronEntry CronJob CrontabRow FinishCall
         FireTriggers MailFacts PutCrontab Reboot RebootNodes RepeatCronJobs ResetStatistics SetTrigger Trigger TriggerRow

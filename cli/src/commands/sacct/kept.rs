@@ -66,7 +66,7 @@ impl KeptRuns {
             text: String::new(),
         };
         let pages = reach.client.read_history(query.runs.question_with(het_jobs), &reach.cluster, keeper).await?;
-        Ok(Self { runs: pages.sink.runs.into_sorted(&pages.later_runs, query.runs.duplicates), kept: pages.sink.kept })
+        Ok(Self { runs: pages.sink.runs.into_sorted(query.runs.duplicates), kept: pages.sink.kept })
     }
 
     /// The lines of a run in a table.

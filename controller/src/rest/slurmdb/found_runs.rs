@@ -13,7 +13,7 @@ use crate::request::Refusal;
 use crate::rest::call::{RestCall, problem_of};
 use crate::rest::history_pages::FAILED;
 
-/// Runs that match one query. Their keys take about 90 MB.
+/// Runs that match one query. Their keys take about 120 MB.
 const RUNS_MAX: usize = 1_000_000;
 
 /// See the module.
@@ -63,10 +63,10 @@ impl FoundRuns {
             }
             Ok(())
         };
-        let HistoryPages { sink, later_runs, .. } = call.read_history(first_page(question), matches, check).await?;
+        let sink = call.read_history(first_page(question), matches, check).await?.sink;
         let Matches { runs, waiting_arrays, .. } = sink;
         let duplicates = query.duplicates;
-        let mut runs = call.in_background(move || runs.into_sorted(&later_runs, duplicates)).await?;
+        let mut runs = call.in_background(move || runs.into_sorted(duplicates)).await?;
         runs.retain(|run| run.value.has_lines);
         Ok(Self { query, runs, waiting_arrays, _memory: memory })
     }

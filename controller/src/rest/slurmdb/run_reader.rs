@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use muster_fields::Problem;
-use muster_fields::records::{Job, Run, RunSink};
+use muster_fields::records::{Job, Run, RunId, RunSink};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::{HistoryPage, JobInfo, ListHistory};
 use prost::Message;
@@ -32,8 +32,7 @@ pub(super) struct RunReader {
 
 /// The records that were asked for, in the order in which they are needed.
 struct Batch {
-    /// By SLUID and restarts.
-    turns: BTreeMap<(u64, u32), usize>,
+    turns: BTreeMap<RunId, usize>,
     records: Vec<Option<Bytes>>,
     bytes: usize,
     now_ms: u64,
@@ -65,11 +64,12 @@ impl RunReader {
             start_ms: runs().map(|run| run.value.end_ms).min().unwrap_or(0).max(self.found.query.start_ms),
             end_ms: runs().map(|run| run.submission.submit_ms).max().unwrap_or(0),
             duplicates: true,
+            by_size: true,
             packed: true,
             page: Some(HistoryPage { is_continuation: true, ..HistoryPage::default() }),
             ..ListHistory::default()
         };
-        let turns = runs().enumerate().map(|(turn, run)| ((run.id.sluid, run.id.restarts), turn)).collect();
+        let turns = runs().enumerate().map(|(turn, run)| (run.id, turn)).collect();
         let batch = Batch { turns, records: vec![None; positions.len()], bytes: 0, now_ms: self.now_ms };
         self.records.clear();
         let batch = self.call.read_history(question, batch, |_| Ok(())).await?.sink;
@@ -94,7 +94,7 @@ impl RunReader {
 
 impl RunSink for Batch {
     fn add(&mut self, job: Job, encoded: Bytes) {
-        let turn = self.turns.get(&(job.row.sluid, job.row.restarts));
+        let turn = self.turns.get(&RunId::of(&job.row));
         let Some(record) = turn.and_then(|turn| self.records.get_mut(*turn)) else { return };
         *record = Some(Bytes::copy_from_slice(&encoded));
         self.bytes += encoded.len();

@@ -115,7 +115,7 @@ impl PageReader<'_> {
             let found = self.read_batch(&mut runs, &preview).await?;
             let batch = rows.begin_past_batch(&found)?;
             for (key, job) in found {
-                rows.add_past(job, &batch)?;
+                rows.add_past(&job, &batch)?;
                 if rows.is_full() {
                     self.position.key = [&key[..], &[0]].concat().into();
                     return Ok(false);

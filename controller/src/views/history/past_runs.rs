@@ -74,8 +74,8 @@ impl<'a> PastRuns<'a> {
     }
 
     fn continue_at(&mut self, next: Vec<u8>, filter: HistoryFilter<'a>, range: KeyRange) {
-        // This job has many runs. Without `duplicates`, those outside of the period may hide one within it.
-        if matches!(filter, HistoryFilter::Job(_)) && self.request.duplicates {
+        // This job has many runs. Those outside of the period are not read.
+        if matches!(filter, HistoryFilter::Job(_)) {
             let of_period = filter.ranges_by_class(self.request.start_ms, self.request.end_ms);
             self.ranges.retain(|(other, _)| *other != filter);
             self.ranges.extend(from_key(filter, of_period, &next).rev());
@@ -246,9 +246,8 @@ mod tests {
         let users = some(2usize).prop_flat_map(|count| proptest::collection::vec(0..3u32, count));
         let accounts = proptest::sample::subsequence(ACCOUNTS.map(str::to_owned).to_vec(), 0..3);
         let period = (ms(), prop_oneof![Just(0), ms()]);
-        let all = (targets, users, accounts, period, any::<bool>());
-        all.prop_map(|(targets, users, accounts, (start_ms, end_ms), duplicates)| ListHistory {
-            duplicates,
+        let all = (targets, users, accounts, period);
+        all.prop_map(|(targets, users, accounts, (start_ms, end_ms))| ListHistory {
             targets,
             users,
             accounts,
@@ -309,7 +308,7 @@ mod tests {
         let runs: Vec<JobRow> = hourly(1, 5_000, 1001, 0).into_iter().map(|run| JobRow { job_id: 1, ..run }).collect();
         let targets = vec![JobTarget { job_id: 1, ..JobTarget::default() }];
         let (start_ms, end_ms) = (40 * HOUR_MS, 40 * HOUR_MS);
-        let request = ListHistory { targets, start_ms, end_ms, duplicates: true, ..ListHistory::default() };
+        let request = ListHistory { targets, start_ms, end_ms, ..ListHistory::default() };
         let store = Store::of(&runs);
         assert_eq!(store.list(&Visibility::All, &request).unwrap().len(), 61);
         assert!(store.read.load(Relaxed) < 200, "{}", store.read.load(Relaxed));

@@ -17,13 +17,13 @@ use crate::views::allocation::Nodes;
 const SLUID: u64 = 1;
 const SPEC: u64 = 3;
 const STATE: u64 = 14;
-const RESTARTS: u64 = 15;
 const ATTEMPTS: u64 = 16;
 const IMPORTED: u64 = 480;
 /// In `JobSpec`.
 const NAME: u64 = 8;
 /// In `Attempt`.
 const ALLOCATION: u64 = 2;
+const RETURNED: u64 = 260;
 const NODE_NAMES: u64 = 10_000;
 /// In `Allocation`, `NodeAllocation` and `ImportedResources`.
 const ALLOCATED_NODES: u64 = 2;
@@ -71,8 +71,6 @@ impl Preview {
         let (mut spec, mut imported) = (None, None);
         while !row.is_empty() {
             match next_field(&mut row)? {
-                // It may hide the earlier runs of its job, although it is not listed itself.
-                (RESTARTS, _) => return Ok(true),
                 (SLUID, value) => sluid = value,
                 (STATE, value) => state = value,
                 (SPEC, value) => spec = Some(value),
@@ -98,8 +96,8 @@ impl Preview {
             }
             return Ok(hostlist::parse(list).map_err(|_| Unreadable)?.iter().any(|it| self.node_names.contains(it)));
         }
-        // The names of nodes that may have been deleted stand in the row.
-        if !bytes_of(attempt, NODE_NAMES)?.is_empty() {
+        // The names of nodes that may have been deleted stand in the row. An earlier size has had further nodes.
+        if !bytes_of(attempt, NODE_NAMES)?.is_empty() || !bytes_of(attempt, RETURNED)?.is_empty() {
             return Ok(true);
         }
         let mut allocation = bytes_of(attempt, ALLOCATION)?;

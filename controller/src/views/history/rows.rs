@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use muster_fields::records::{self, RunFilter, period_ms};
+use muster_fields::records::{self, RunFilter, is_listed_by_time, period_ms};
 use muster_model::cluster::{Job, Table, history_key_prefix};
 use muster_proto::durable::{JobRow, StepRecord};
-use muster_proto::wire::{JobInfo, LaterRun, ListHistory};
+use muster_proto::wire::{JobInfo, LaterRun, ListHistory, StepInfo};
 
 use super::amendments::Amendments;
 use super::encoding::add_job;
@@ -24,8 +24,6 @@ use crate::views::withheld::step_record;
 
 /// A page ends with the run that reaches this size: about 3,000 jobs without their steps. A request costs little beside that.
 const PAGE_BYTES_MAX: usize = 2 << 20;
-/// Marks of requeued jobs in one page, for a question that lists few of them.
-const LATER_RUNS_MAX: usize = 50_000;
 
 /// The field `jobs` of a `JobList`.
 pub(crate) struct EncodedRows(pub(super) Vec<u8>);
@@ -88,7 +86,7 @@ impl<'a> PageRows<'a> {
 
     pub(super) fn is_full(&self) -> bool {
         let has_all_rows = self.request.page.is_some() && (1..=self.count).contains(&self.request.max_rows);
-        has_all_rows || self.encoded.len() >= PAGE_BYTES_MAX || self.later_runs.len() >= LATER_RUNS_MAX
+        has_all_rows || self.encoded.len() >= PAGE_BYTES_MAX
     }
 
     pub(super) fn finish(self) -> (EncodedRows, Vec<LaterRun>) {
@@ -121,32 +119,25 @@ impl<'a> PageRows<'a> {
 
     /// A record of the queue.
     pub(super) fn add_queued(&mut self, job: &Job, batch: &Batch<'_>) -> Result<(), Refusal> {
-        if !self.is_wanted(job) {
+        let mut job = job.as_billed();
+        if !self.is_wanted(&job) {
             return Ok(());
         }
-        let mut job = job.clone();
         job.row.association = self.association(&job)?;
-        self.add(job, batch)
+        self.add(&job, batch)
     }
 
     /// A row of the history.
-    pub(super) fn add_past(&mut self, job: Job, batch: &Batch<'_>) -> Result<(), Refusal> {
+    pub(super) fn add_past(&mut self, job: &Job, batch: &Batch<'_>) -> Result<(), Refusal> {
         let queued = batch.queued.get(&job.sluid());
         // The record in the queue has the newest steps. The reader drops it if the pages of the queue have had it.
         if let Some(queued) = queued.filter(|it| self.lists_queue && it.run() == job.run()) {
             let listed = queued.clone().into_listed();
-            if self.is_wanted(&listed) {
+            if self.is_wanted(&listed.as_billed()) {
                 return self.add_queued(&listed, batch);
             }
         }
-        // The record of a cancelled array had other tasks before its requeue, so a filter may take only its earlier run.
-        if !self.is_wanted(&job) {
-            if job.row.array_sluid == job.sluid() && self.visibility.shows(&job) {
-                self.note_later_run(&job, true);
-            }
-            return Ok(());
-        }
-        if job.is_array() && !self.request.duplicates && queued.is_some_and(|it| it.run() > job.run()) {
+        if !self.is_wanted(job) {
             return Ok(());
         }
         self.add(job, batch)
@@ -156,9 +147,14 @@ impl<'a> PageRows<'a> {
         is_wanted(self.request, job) && self.visibility.shows(job)
     }
 
-    fn note_later_run(&mut self, job: &Job, hides_only_arrays: bool) {
-        if job.row.restarts != 0 && !self.request.duplicates {
-            self.later_runs.push(LaterRun { sluid: job.sluid(), restarts: job.row.restarts, hides_only_arrays });
+    /// A command of 0.6.0 drops only the earlier runs that a page names. So a page names each later run that it will list.
+    fn name_later_run(&mut self, info: &JobInfo) {
+        let Some(row) = info.row.as_ref().filter(|row| row.restarts != 0 && !self.request.duplicates) else { return };
+        let job = records::Job::new(info.clone(), self.context.now_ms, &Arc::default());
+        let period_ms = period_ms(self.request.start_ms, self.request.end_ms);
+        let is_by_state = self.filter.as_ref().is_some_and(|filter| !filter.states.is_empty());
+        if !self.request.targets.is_empty() || is_listed_by_time(&job, &period_ms, is_by_state) {
+            self.later_runs.push(LaterRun { sluid: row.sluid, restarts: row.restarts });
         }
     }
 
@@ -173,22 +169,60 @@ impl<'a> PageRows<'a> {
         Ok(job.association(&self.context.accounting))
     }
 
-    fn add(&mut self, job: Job, batch: &Batch<'_>) -> Result<(), Refusal> {
-        self.note_later_run(&job, false);
-        let amended = batch.amendments.amended(&job)?;
-        let shown = amended.as_ref().unwrap_or(&job);
-        let Some(mut info) = self.if_taken(with_imported(info(self.context, shown))) else { return Ok(()) };
-        let steps = self.steps(&job, batch)?.into_iter();
-        info.steps = steps.map(|step| past_step(self.context, shown, step_record(step))).collect();
+    fn add(&mut self, job: &Job, batch: &Batch<'_>) -> Result<(), Refusal> {
+        let amended = batch.amendments.amended(job)?;
+        let shown = amended.as_ref().unwrap_or(job);
+        if self.request.by_size && job.size_count() > 1 {
+            self.add_sizes(shown, self.steps(job, batch)?);
+            return Ok(());
+        }
+        let Some(info) = self.if_taken(with_imported(info(self.context, shown))) else { return Ok(()) };
+        self.add_row(info, shown, self.step_infos(shown, self.steps(job, batch)?));
+        Ok(())
+    }
+
+    /// Each size is a record of its own for the filters. As in Slurm, it has the steps that began in its time.
+    fn add_sizes(&mut self, job: &Job, steps: Vec<StepRecord>) {
+        let mut steps_by_size = vec![Vec::new(); job.size_count()];
+        let Some(attempt) = job.shown_attempt() else { return };
+        for mut step in steps {
+            let progress = step.progress.get_or_insert_default();
+            // A step may outlast its size, whose record has only its own suspensions.
+            progress.suspended_at_end_ms.get_or_insert(attempt.suspended_until(self.context.now_ms));
+            let began_ms = if progress.start_ms == 0 { u64::MAX } else { progress.start_ms };
+            steps_by_size[attempt.earlier_sizes.partition_point(|size| size.end_ms <= began_ms)].push(step);
+        }
+        for (number, steps) in steps_by_size.into_iter().enumerate() {
+            let size = job.at_size(number);
+            if !self.is_wanted(&size) {
+                continue;
+            }
+            let Some(mut info) = self.if_taken(info(self.context, &size)) else { continue };
+            // A job that gives its nodes back one by one would take the square of their number.
+            info.details.clear();
+            for attempt in info.row.iter_mut().flat_map(|row| &mut row.attempts) {
+                attempt.allocation.get_or_insert_default().nodes.clear();
+            }
+            self.add_row(info, &size, self.step_infos(job, steps));
+        }
+    }
+
+    fn add_row(&mut self, mut info: JobInfo, job: &Job, steps: Vec<StepInfo>) {
+        self.name_later_run(&info);
+        info.steps = steps;
         let attempt = info.row.as_mut().and_then(|row| row.attempts.last_mut());
-        if self.request.in_detail
-            && let Some((attempt, stored)) = attempt.zip(job.newest_attempt())
-        {
-            attempt.profile.clone_from(&stored.profile);
+        if let Some((attempt, stored)) = attempt.zip(job.newest_attempt()) {
+            attempt.pauses.clone_from(&stored.pauses);
+            if self.request.in_detail {
+                attempt.profile.clone_from(&stored.profile);
+            }
         }
         add_job(info, &mut self.encoded);
         self.count += 1;
-        Ok(())
+    }
+
+    fn step_infos(&self, job: &Job, steps: Vec<StepRecord>) -> Vec<StepInfo> {
+        steps.into_iter().map(|step| past_step(self.context, job, step_record(step))).collect()
     }
 
     fn if_taken(&self, info: JobInfo) -> Option<JobInfo> {

@@ -4,7 +4,7 @@
 
 use bytes::Bytes;
 use muster_dialect::errno;
-use muster_fields::records::{HistoryPages, Job, PackedJobs, RunId, RunSink};
+use muster_fields::records::{HistoryPages, Job, PackedJobs, RunId, RunSink, keep_last_runs};
 use muster_proto::wire::{Advice, HistoryPage, JobInfo, JobList, ListHistory};
 use prost::Message;
 
@@ -59,7 +59,9 @@ pub(crate) async fn whole_history(
         first_list.get_or_insert(JobList { page_end: None, ..list });
     }
     let mut rows = pages.sink.0;
-    rows.retain(|row| !pages.later_runs.hide(row.id));
+    if !request.duplicates {
+        keep_last_runs(&mut rows, |row| row.id);
+    }
     rows.sort_unstable_by_key(|row| (row.place, row.id));
     rows.dedup_by_key(|row| row.id);
     let infos = rows.iter().map(|row| JobInfo::decode(&row.encoded[..]).expect("it was encoded here"));

@@ -65,6 +65,7 @@ impl Cluster {
         self.charge_until(sluid, ending.at_ms.unwrap_or(now));
         self.store_run_end(sluid);
         self.keep_licenses(sluid);
+        self.end_pause(sluid, ending.at_ms.unwrap_or(now));
         self.edit_job(sluid, |row| mark_ended(row, ending, now));
         self.on_work_interrupted(sluid);
         if ending.cause == EndCause::Preempted {
@@ -182,6 +183,7 @@ impl Cluster {
 
     /// Writes the history of an attempt, or of a job that was cancelled while it waited.
     fn write_history(&mut self, job: &Job, attempt: u32) {
+        let job = &job.as_billed();
         let mut row = JobRow {
             association: job.association(&self.accounting),
             buffer: None,
@@ -194,7 +196,9 @@ impl Cluster {
             row.state = state.code();
         }
         if self.has_feed() {
-            let mut record = row.clone();
+            // The feed has got the earlier sizes already.
+            let JobRow { attempts, submit_ms, eligible_ms, .. } = job.at_size(job.size_count() - 1).row;
+            let mut record = JobRow { attempts, submit_ms, eligible_ms, ..row.clone() };
             if self.has(Feature::ProvisionalEnds) && job.spec().auto_resume {
                 report_failure_as_requeue(&mut record);
             }

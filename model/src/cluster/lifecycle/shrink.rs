@@ -1,7 +1,7 @@
 //! A running job goes on with fewer nodes.
 //!
 //! The other nodes leave the allocation at once, and the job pays no more for them. They stay in the attempt, which ends
-//! there as usual: their resources are free when no process is left.
+//! there as usual: their resources are free when no process is left. `tables/sizes.rs` keeps what the job had before.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,11 @@ use crate::cluster::tables::job::{Job, allocations};
 impl Cluster {
     /// `kept`: the indices of nodes of the allocation, at least one.
     pub(crate) fn shrink_to(&mut self, job: &Job, kept: &BTreeSet<u32>) {
-        let Some(mut attempt) = job.live_attempt().cloned() else { return };
+        let allocation = job.live_attempt().and_then(|attempt| attempt.allocation.as_ref());
+        if allocation.is_some_and(|allocation| kept.len() < allocation.nodes.len()) {
+            self.end_size(job.sluid());
+        }
+        let Some(mut attempt) = self.placed(job.sluid()).map(|(_, attempt)| attempt.clone()) else { return };
         keep_only(&mut attempt, kept, self.now_ms());
         let Some(allocation) = &attempt.allocation else { return };
         let tasks: u32 = allocation.nodes.iter().map(|share| share.tasks.max(1)).sum();

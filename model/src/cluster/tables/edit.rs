@@ -84,6 +84,9 @@ impl Cluster {
     /// Suspends or resumes the live attempt. Its nodes follow if it gives up its cores or takes them back.
     pub(crate) fn edit_suspension(&mut self, sluid: u64, suspension: Suspension) {
         let (now, mut nodes) = (self.now_ms(), Vec::new());
+        if suspension == Suspension::None {
+            self.end_pause(sluid, now);
+        }
         self.edit_job(sluid, |row| {
             let Some(attempt) = row.attempts.last_mut() else { return };
             if [attempt.suspension(), suspension].contains(&Suspension::Operator) {

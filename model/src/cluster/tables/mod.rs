@@ -49,6 +49,7 @@ mod past_blobs;
 mod periods;
 mod purged_tasks;
 pub(crate) mod run_values;
+mod sizes;
 mod slurm_move;
 pub(crate) mod specs;
 pub(crate) mod step;

@@ -4,8 +4,8 @@
 
 use muster_dialect::conf::{Config, SchedulerType, extensions};
 
-const OF_EVERY_SITE: &str = "Programs that are linked with libslurm do not work, SIGHUP activates no file, sacct has no line \
-    RESIZING, and scancel -p also finds jobs that wait in several partitions. The job of a lost node runs again only \
+const OF_EVERY_SITE: &str = "Programs that are linked with libslurm do not work, SIGHUP activates no file, and \
+    scancel -p also finds jobs that wait in several partitions. The job of a lost node runs again only \
     after proof that it has ended, and a reinstalled node needs \"muster node confirm-dead\". scontrol shutdown \
     stops no node daemons, and a node that was drained for missing hardware resumes when that is back. \
     docs/reference/compatibility.md begins with all such differences.";

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use muster_dialect::jobid::JobSpec;
 use muster_fields::accounts::{Key, Selection};
-use muster_fields::records::{Job, RunId, RunSink, Submission, keep_newest_of_each_id};
+use muster_fields::records::{Job, RunId, RunSink, Submission, keep_last_runs, keep_newest_of_each_id};
 use muster_fields::request::target;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{JobAmendment, ModifyJobs, PastJob, job_amendment::Field};
@@ -93,13 +93,14 @@ fn jobs(session: &Session, conditions: &Selection) -> Result<Vec<Job>, Stop> {
         users: uids(conditions)?,
         start_ms: given_ms(conditions, Key::Start)?.unwrap_or(default_ms),
         end_ms: given_ms(conditions, Key::End)?.unwrap_or(0),
+        duplicates: true,
         without_steps: true,
         ..ListHistory::default()
     };
     let reach = session.reach()?;
     let pages = block_on(reach.client.read_history(question, &reach.cluster, AllJobs::default()))?;
     let mut jobs = pages.sink.0;
-    jobs.retain(|job| !pages.later_runs.hide(RunId::of(&job.row)));
+    keep_last_runs(&mut jobs, |job| RunId::of(&job.row));
     jobs.sort_by_key(|job| (job.row.submit_ms, job.row.job_id, job.row.array_task));
     let is_meant = |job: &Job| {
         conditions.takes(Key::Clusters, &reach.cluster) && conditions.takes(Key::Wckeys, &job.spec.policy.wckey)

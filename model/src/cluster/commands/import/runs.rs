@@ -63,6 +63,7 @@ fn attempt(run: &ImportedRun) -> Attempt {
         end_ms: run.end_s * 1_000,
         suspended_ms: run.suspended_s * 1_000,
         wait_status: run.exit_status,
+        is_resized: run.is_resized,
         ..Attempt::default()
     }
 }

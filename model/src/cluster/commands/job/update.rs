@@ -275,6 +275,9 @@ impl Cluster {
         if self.changes_running_resources(&job, changes) {
             self.change_running_resources(&job, changes, &spec.request.licenses)?;
         }
+        if job.row.requeue_pending {
+            self.keep_billing_of_ended_run(&job);
+        }
         let has_new_constraint = may_move && self.has_extra_constraints();
         spec.defaults.iter_mut().for_each(|defaults| forget_defaults(defaults, changes));
         self.size_changed_request(&job, &mut spec);

@@ -11,6 +11,9 @@ use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::resources::licenses;
 
+/// A run with so many sizes keeps its licenses and memory, because its row has each size. It can still give nodes back.
+const SIZES_MAX: usize = 1_000;
+
 impl Cluster {
     pub(super) fn changes_running_resources(&self, job: &Job, changes: &Changes<'_>) -> bool {
         self.has(Feature::RunningResources) && job.state() == JobState::Running && changes.are_of_running_resources()
@@ -25,6 +28,9 @@ impl Cluster {
         let attempt = job.running_attempt().ok_or(errno::ESLURM_TRANSITION_STATE_NO_UPDATE)?;
         if changes.has(JobField::Licenses) && !is_admin(origin) {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
+        }
+        if attempt.earlier_sizes.len() >= SIZES_MAX {
+            return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
         if !changes.has(JobField::Memory) {
             return Ok(());
@@ -58,6 +64,9 @@ impl Cluster {
         }
         let (sluid, now_ms) = (job.sluid(), self.now_ms());
         self.charge(sluid);
+        if changes.has(JobField::Memory) || new_licenses != job.request().licenses {
+            self.end_size(sluid);
+        }
         self.edit_job_and_spec(sluid, |_, spec| new_licenses.clone_into(&mut spec.request.licenses));
         let billing = self.billing(sluid, &allocation);
         self.edit_attempt(sluid, |attempt| {

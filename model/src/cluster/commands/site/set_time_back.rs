@@ -152,6 +152,8 @@ fn shift_row(row: &mut JobRow, keeps_eligible: bool, shift: Shift) {
         times.extend([&mut it.placed_ms, &mut it.start_ms, &mut it.end_ms, &mut it.preempted_ms]);
         times.extend([&mut it.suspended_since_ms, &mut it.resumed_ms, &mut it.resized_ms, &mut it.stop_signal_ms]);
         times.push(&mut it.charged_until_ms);
+        times.extend(it.earlier_sizes.iter_mut().map(|size| &mut size.end_ms));
+        times.extend(it.pauses.iter_mut().flat_map(|pause| [&mut pause.from_ms, &mut pause.until_ms]));
         times.extend(it.nodes.iter_mut().map(|part| &mut part.since_ms));
     }
     shift.apply(times);
