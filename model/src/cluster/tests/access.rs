@@ -82,7 +82,7 @@ fn a_denied_account_keeps_out_those_below_it_from_level_14() {
 #[test]
 fn a_job_starts_when_its_account_is_created_below_an_allowed_one() {
     let mut scene = site_with(&with_debug(WITHOUT_ENFORCEMENT, "AllowAccounts=physics"));
-    let waits = scene.submit(changed(job("alice", 1), |spec| spec.policy.account = "optics".to_owned()));
+    let waits = scene.submit(changed(job("carol", 1), |spec| spec.policy.account = "optics".to_owned()));
     let mut standing = Standing::default();
     assert_eq!(next_starts(&mut standing, &scene), []);
     change(&mut scene, 0, [account("optics", "physics")]).unwrap();

@@ -264,3 +264,22 @@ fn a_coordinator_has_no_rights_for_jobs_in_other_accounts() {
     let outcome = scene.by(bob, Body::RequeueJob(RequeueJob { target, ..RequeueJob::default() }));
     assert!(matches!(outcome, Outcome::Rejected(answer) if answer.error == 2002));
 }
+
+#[test]
+fn without_enforcement_the_default_account_pays_for_one_that_the_user_lacks() {
+    let mut scene = site();
+    change(&mut scene, 0, [account("arts", ""), users("alice", "arts")]).unwrap();
+    let naming = |name: &str| changed(batch(), |spec| spec.policy.account = name.to_owned());
+    for (named, pays) in [("physics", "lattice"), ("nosuch", "lattice"), ("Arts", "arts"), ("", "lattice")] {
+        let submitted = scene.submit(naming(named));
+        let updated = scene.submit(naming("arts"));
+        let update = UpdateJob::of(JobTarget { sluid: updated, ..JobTarget::default() });
+        scene.client(0, Body::UpdateJob(update.with(JobField::Account, |spec| spec.policy.account = named.into())));
+        let component = scene.submit_het(batch(), vec![naming(named)]).unwrap() + 1;
+        for sluid in [submitted, updated, component] {
+            assert_eq!(scene.job(sluid).spec().policy.account, pays, "{named}, {sluid}");
+        }
+    }
+    let of_stranger = scene.submit(changed(naming("physics"), |spec| spec.identity.user_name = "carol".into()));
+    assert_eq!(scene.job(of_stranger).spec().policy.account, "physics");
+}

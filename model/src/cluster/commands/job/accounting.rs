@@ -16,6 +16,23 @@ use crate::policy::limit::Demand;
 use crate::resources::JobClass;
 
 impl Cluster {
+    /// As in Slurm without enforcement, the user's default account pays for a job that names an account which is not the
+    /// user's. A user who has no association to fall back on keeps the name.
+    pub(super) fn replace_foreign_account(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) {
+        let Some(settings) = self.settings().filter(|settings| settings.accounting) else { return };
+        if !self.has(Feature::ForeignAccounts) || settings.enforce_accounting.associations {
+            return;
+        }
+        let name = &spec.identity.user_name;
+        let Some(user) = self.accounting.users.get(name) else { return };
+        let is_own = |account: &str| {
+            partitions.iter().any(|rules| self.accounting.association_of(name, account, &rules.name).is_some())
+        };
+        if !is_own(&spec.policy.account.to_lowercase()) && is_own(&user.default_account) {
+            spec.policy.account.clone_from(&user.default_account);
+        }
+    }
+
     /// Fills in what the user left out, and checks what `AccountingStorageEnforce` names.
     pub(crate) fn complete_accounting(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) -> Result<(), Refusal> {
         lift_limits(spec, None);

@@ -81,6 +81,7 @@ impl Cluster {
         self.take_license_list(spec)?;
         let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());
         let follows_limits = spec.timing.time_limit_s.is_none() && !has_default && self.has(Feature::FollowedLimits);
+        self.replace_foreign_account(spec, &partitions);
         self.take_qos_list(spec, &partitions)?;
         self.complete_accounting(spec, &partitions)?;
         self.check_reservations(spec)?;

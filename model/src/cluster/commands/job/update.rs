@@ -253,6 +253,9 @@ impl Cluster {
             return Ok(());
         }
         let partitions = self.choose_partitions(spec)?;
+        if changes.has(JobField::Account) || changes.has(JobField::Partitions) {
+            self.replace_foreign_account(spec, &partitions);
+        }
         self.take_qos_list(spec, &partitions)?;
         self.complete_accounting(spec, &partitions)?;
         if job.state() == JobState::Pending {
