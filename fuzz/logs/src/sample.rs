@@ -71,6 +71,11 @@ mod tests {
         replay(13);
     }
 
+    #[test]
+    fn random_logs_give_the_rows_of_release_0_6_0() {
+        replay(14);
+    }
+
     fn replay(level: u32) {
         let file = std::fs::File::open(format!("{}/samples/level-{level}.gz", env!("CARGO_MANIFEST_DIR"))).unwrap();
         let mut bytes = Vec::new();
