@@ -97,6 +97,18 @@ list_format_2_level_13() {
   ask node_gres d3
 }
 
+list_format_2_level_13_killed() { list_format_2_level_13; }
+
+list_format_2_level_14() {
+  list_format_2_level_13
+  ask sacct -aPX -S 2020-01-01 --name=shrinks,foreign,loses-reservation -o jobid,account,state,reqtres,alloctres,cputimeraw
+}
+
+list_format_2_level_14_killed() { list_format_1; }
+
+# Times are left out, because an archive is recorded with clocks that are set forward.
+list_archived() { ask sacct -aPD -j "$(seq -s, 99)" -o jobid,jobname,user,account,state,exitcode,nodelist,alloctres,elapsedraw,comment; }
+
 steps_checksum() { command sacct -nP -j "$1" -o jobid,state,start,end,alloctres | cksum; }
 
 node_gres() { scontrol --future show node "$1" | grep -o 'Gres=.*'; }
@@ -151,6 +163,19 @@ expect_stores_to_continue() {
   expect $((outlives + 1)) "$JOB" "the next job id"
 }
 
+# expect_killed_stores_to_continue FORMAT: the same for stores whose last changes are only in the log.
+expect_killed_stores_to_continue() {
+  local last name
+  unpack "$1"
+  start_controllers
+  expect_listings "$1"
+  last=$(squeue -h -n last -o %i)
+  for name in n1 n2; do start_node "$name"; done
+  expect_waiting_jobs_to_run
+  submit bob -H
+  expect $((last + 1)) "$JOB" "the next job id"
+}
+
 # expect_snapshot_to_restore FORMAT: it has the recorded digest, and the restored cluster lists what was listed then.
 expect_snapshot_to_restore() {
   local index digest saved
@@ -178,4 +203,39 @@ expect_waiting_jobs_to_run() {
   await_state "$held" COMPLETED
   expect 'argument hello alice' "$(cat held.out)"
   await_state "$after" COMPLETED
+}
+
+# The hosts of hosts.sh. They have no machine id, so that each run has the same machines.
+install_recorded_hosts() {
+  . "$SCENARIOS/lib/hosts.sh"
+  CONTROLLERS=(c1)
+  install_hosts
+  rm -f /etc/machine-id
+}
+
+# expect_homes_to_serve RECORDING: the controller, the node and the login host work without a new join.
+expect_homes_to_serve() {
+  local library
+  # The certificates are valid for a year.
+  library=$(compgen -G '/usr/lib/*/faketime/libfaketime.so.1') || need libfaketime
+  export FAKETIME=-$((EPOCHSECONDS - $(<"$FORMATS/$1/time") - 1)) FAKETIME_DONT_FAKE_MONOTONIC=1 NO_FAKE_STAT=1 LD_PRELOAD=$library
+  install_recorded_hosts
+  rm -r "$DIR/hosts"
+  tar -xzf "$FORMATS/$1/stored.tar.gz" -C "$DIR" || fail "the recording" "exit code $? of tar"
+  must start_controller c1
+  must on n1 systemctl start muster-noded.service
+  await 30 idle on login sinfo -h -n n1 -o %T
+  # shellcheck disable=SC2016 # the job expands it
+  must on login srun -w n1 -D / sh -c 'echo $SLURM_JOB_ID $SLURMD_NODENAME'
+  expect '2 n1' "$OUT"
+}
+
+# expect_archives_to_load RECORDING: a new cluster lists what was listed before the purge.
+expect_archives_to_load() {
+  local file
+  CONTROLLERS=(c1)
+  start_site policy
+  tar -xzf "$FORMATS/$1/stored.tar.gz" || fail "the recording" "exit code $? of tar"
+  for file in archive/*; do must sacctmgr archive load file="$file"; done
+  expect '' "$(diff "$FORMATS/$1/listings" <(list_archived))" "differences from the recorded listings"
 }

@@ -37,6 +37,11 @@ fn the_log_of_feature_level_13_gives_the_recorded_digests_and_rows() {
     replay("2-level-13");
 }
 
+#[test]
+fn the_log_of_feature_level_14_gives_the_recorded_digests_and_rows() {
+    replay("2-level-14");
+}
+
 fn recorded_digests(recording: &str) -> BTreeMap<u64, String> {
     let lines = std::fs::read_to_string(format!("{RECORDINGS}/{recording}/digests")).unwrap();
     let pairs = lines.lines().map(|line| line.split_once(' ').unwrap());
