@@ -151,9 +151,6 @@ impl Config {
 
     /// Says which filter of `JobSubmitPlugins` cannot run, and how to mend that. No job may pass without it.
     pub fn missing_submit_filter(&self) -> Option<String> {
-        if self.plugins("JobSubmitPlugins").iter().any(|plugin| plugin == "pbs") {
-            return Some("JobSubmitPlugins names pbs, which Muster does not have: remove it".to_owned());
-        }
         if self.lacks(&JOB_SUBMIT) {
             let advice = "put it beside slurm.conf, and run \"scontrol reconfigure\"";
             return Some(format!("JobSubmitPlugins names lua, and {} is missing: {advice}", JOB_SUBMIT.name));
@@ -224,7 +221,7 @@ mod tests {
         assert!(
             missing("JobSubmitPlugins=throttle,job_submit/lua", &[]).unwrap().contains("job_submit.lua is missing")
         );
-        assert!(missing("JobSubmitPlugins=job_submit/PBS", &[]).unwrap().contains("names pbs"));
+        assert_eq!(missing("JobSubmitPlugins=pbs", &[]), None, "it translates options, and refuses no job");
     }
 
     #[test]

@@ -54,7 +54,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("GpuFreqDef", Differs("the frequencies of GPUs are not changed")),
     ("TaskPluginParam=SlurmdSpecOverride", Differs("the cgroup of the node daemon sets nothing aside: use `CpuSpecList` and `MemSpecLimit`")),
     ("JobCompType=*", Differs("no records are sent there")),
-    ("JobSubmitPlugins=*", Differs("all jobs are refused, because this plugin cannot see them")),
+    ("JobSubmitPlugins=*", Differs("this plugin does not see the jobs")),
     ("LicenseParameters", Differs("licenses are counted in the default way")),
     ("LaunchParameters=disable_send_gids", Differs("tasks get the groups that the leader finds, not those of their node")),
     ("MCSPlugin", Differs("jobs with different labels share nodes")),

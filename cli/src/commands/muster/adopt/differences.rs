@@ -23,8 +23,8 @@ pub(super) fn of(config: &Config) -> Vec<String> {
             "The prolog runs on all nodes of a job before it starts, as with PrologFlags=Alloc.",
         ),
         (
-            !scripts.prolog.is_empty() || !scripts.epilog.is_empty(),
-            "A prolog or epilog that fails on many nodes for one job or user drains only a few of them.",
+            !scripts.prolog.is_empty(),
+            "A prolog that fails on many nodes for one job or user drains only a few of them.",
         ),
         (scripts.prolog_flags.x11, "Adopted logins do not get the job's display. They need ssh -X."),
         (has("SwitchType", "nvidia_imex"), "Adopted logins do not see the IMEX channel of their job."),
@@ -68,7 +68,6 @@ mod tests {
         let sharing = "PartitionName=a Nodes=n1 OverSubscribe=FORCE\nPartitionName=b Nodes=n1 OverSubscribe=YES";
         assert_eq!(sentences(sharing), [OF_EVERY_SITE]);
         for (lines, words) in [
-            ("Epilog=/e", "only a few"),
             ("Prolog=/p\nPrologFlags=Alloc", "only a few"),
             ("PrologFlags=X11", "ssh -X"),
             ("SwitchType=switch/nvidia_imex", "IMEX"),

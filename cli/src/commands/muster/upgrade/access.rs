@@ -148,7 +148,7 @@ fn newly_denied(directory: &Directory, partition: &PartitionInfo) -> BTreeSet<St
     directory.accounts.keys().filter(|account| is_allowed(account) && is_below(account)).cloned().collect()
 }
 
-fn listed(jobs: &[String]) -> String {
+pub(super) fn listed(jobs: &[String]) -> String {
     match jobs.split_at_checked(JOBS_NAMED_MAX) {
         Some((named, others)) if !others.is_empty() => format!("{} and {} more", named.join(","), others.len()),
         _ => jobs.join(","),

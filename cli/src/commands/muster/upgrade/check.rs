@@ -12,6 +12,7 @@ use super::super::table::aligned;
 use super::super::{print, told};
 use super::access;
 use super::changes::Changes;
+use super::defaults::ChangedDefaults;
 use super::survey::{NodeProgram, Survey, ordered};
 use crate::connect::{Reach, Site};
 
@@ -37,10 +38,25 @@ pub(super) async fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
         Ok(losses) => losses,
         Err(refusal) => vec![format!("It is not known who loses access: {}", refusal.text)],
     };
-    let obstacles = [obstacles(&survey), changes.failures].concat();
+    let defaults = match ChangedDefaults::of_cluster(reach, &survey.replicas).await {
+        Ok(defaults) => defaults,
+        Err(refusal) => return told(&format!("not safe to upgrade: {}. See \"muster status\"", refusal.text)),
+    };
+    let obstacles = [obstacles(&survey), changes.failures, defaults.obstacles].concat();
+    let findings = Findings { changes: changes.lines, losses, defaults: defaults.effects, obstacles };
     let write = if json { as_json } else { as_text };
-    let text = write(&survey, &changes.lines, &losses, &obstacles);
-    print(&text) | u8::from(!obstacles.is_empty())
+    print(&write(&survey, &findings)) | u8::from(!findings.obstacles.is_empty())
+}
+
+/// The sentences that follow the table of hosts.
+struct Findings {
+    /// The settings that begin to act.
+    changes: Vec<String>,
+    /// Who loses access or a right.
+    losses: Vec<String>,
+    /// What the changed defaults stop.
+    defaults: Vec<String>,
+    obstacles: Vec<String>,
 }
 
 /// `muster status` also asks each controller itself, and so knows of a failure before the leader does. It lists
@@ -156,7 +172,8 @@ fn notes(survey: &Survey) -> Vec<String> {
     notes
 }
 
-fn as_text(survey: &Survey, changes: &[String], losses: &[String], obstacles: &[String]) -> String {
+fn as_text(survey: &Survey, findings: &Findings) -> String {
+    let Findings { changes, losses, defaults, obstacles } = findings;
     let mut rows = vec![["NAME", "ROLE", "RUNS", "INSTALLED"].map(str::to_owned).to_vec()];
     rows.extend(hosts(survey).into_iter().map(Vec::from));
     let mut lines = notes(survey);
@@ -168,6 +185,10 @@ fn as_text(survey: &Survey, changes: &[String], losses: &[String], obstacles: &[
         lines.push("After \"muster upgrade finish\", these lose access or a right. Running jobs go on:".to_owned());
         lines.extend(losses.iter().map(|loss| format!("  {loss}")));
     }
+    if !defaults.is_empty() {
+        lines.push("These defaults change with this upgrade:".to_owned());
+        lines.extend(defaults.iter().map(|effect| format!("  {effect}")));
+    }
     if obstacles.is_empty() {
         lines.push(format!("Safe to upgrade. Next: {}.", next(survey)));
     } else {
@@ -177,7 +198,8 @@ fn as_text(survey: &Survey, changes: &[String], losses: &[String], obstacles: &[
     format!("{}{}\n", aligned(&rows), lines.join("\n"))
 }
 
-fn as_json(survey: &Survey, changes: &[String], losses: &[String], obstacles: &[String]) -> String {
+fn as_json(survey: &Survey, findings: &Findings) -> String {
+    let Findings { changes, losses, defaults, obstacles } = findings;
     let controller = |it: &ReplicaInfo| json!({"name": it.name, "role": it.role, "version": it.version});
     let node = |it: &NodeProgram| json!({"name": it.row.name, "version": it.row.version, "installed": it.installed(), "outdated": it.is_outdated()});
     let value = json!({
@@ -185,6 +207,7 @@ fn as_json(survey: &Survey, changes: &[String], losses: &[String], obstacles: &[
         "obstacles": obstacles,
         "begins_to_act": changes,
         "loses_access": losses,
+        "changed_defaults": defaults,
         "next": next(survey),
         "controllers": survey.replicas.replicas.iter().map(controller).collect::<Vec<_>>(),
         "nodes": survey.nodes.iter().map(node).collect::<Vec<_>>(),

@@ -6,6 +6,7 @@
 mod access;
 mod changes;
 mod check;
+mod defaults;
 mod nodes;
 mod status;
 mod survey;
