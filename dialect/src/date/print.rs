@@ -1,5 +1,6 @@
 //! Instant → text.
 
+use jiff::fmt::strtime::{BrokenDownTime, Config, PosixCustom};
 use jiff::fmt::temporal::DateTimePrinter;
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ZonedDateTime};
@@ -72,13 +73,31 @@ impl TimeFormat {
     }
 }
 
-/// Returns nothing if the format is not valid or too long.
+/// strftime(3) in the C locale, which copies a conversion that it does not know. Returns nothing for too long a text.
 fn strftime(format: &str, seconds: EpochSeconds, zone: &TimeZone) -> Option<String> {
     if format.len() > STRFTIME_BYTES_MAX {
         return None;
     }
-    let text = jiff::fmt::strtime::format(format, &local(seconds, zone)).ok()?;
+    let config = Config::new().custom(PosixCustom::new()).lenient(true);
+    let time = BrokenDownTime::from(&local(seconds, zone));
+    let text = time.to_string_with_config(&config, without_modifiers(format)).ok()?;
     (text.len() <= STRFTIME_BYTES_MAX).then_some(text)
+}
+
+/// Removes the `E` of `%Ex` and the `O` of `%Od`. They change nothing in the C locale, and jiff does not know them.
+fn without_modifiers(format: &str) -> String {
+    let mut plain = String::with_capacity(format.len());
+    let mut is_in_conversion = false;
+    for character in format.chars() {
+        match character {
+            'E' | 'O' if is_in_conversion => continue,
+            '%' => is_in_conversion = !is_in_conversion,
+            '_' | '-' | '^' | '#' | '0'..='9' => {}
+            _ => is_in_conversion = false,
+        }
+        plain.push(character);
+    }
+    plain
 }
 
 fn relative(seconds: EpochSeconds, now: EpochSeconds, zone: &TimeZone) -> String {
@@ -137,6 +156,22 @@ mod tests {
         assert_eq!(print(Some("standard")), "2026-11-21T23:55:15");
         assert_eq!(print(Some("%a %d/%b %H:%M")), "Sat 21/Nov 23:55");
         assert_eq!(print(Some("%s")), "1795305315");
-        assert_eq!(print(Some("%!")), "2026-11-21T23:55:15");
+        assert_eq!(print(Some(&"%c".repeat(11))), "2026-11-21T23:55:15", "too long");
+    }
+
+    #[test]
+    fn a_format_gives_the_text_of_strftime_in_the_c_locale() {
+        for (format, expected) in [
+            ("%c", "Sun Nov  1 03:05:15 2026"),
+            ("%x, %X, %r", "11/01/26, 03:05:15, 03:05:15 AM"),
+            ("%Ex %EY %Od %-Om", "11/01/26 2026 01 11"),
+            ("End %%E %dE", "End %E 01E"),
+            ("%! %H 100%", "%! 03 100%"),
+            ("%C %D %e %F %g %G %h %I %j", "20 11/01/26  1 2026-11-01 26 2026 Nov 03 305"),
+            ("%k %l %p %P %R %u %U %V %w %W %z %Z", " 3  3 AM am 03:05 7 44 44 0 43 +0000 UTC"),
+        ] {
+            let at = 1_793_502_315;
+            assert_eq!(TimeFormat::from_variable(Some(format)).print(at, NOW, &TimeZone::UTC), expected, "{format}");
+        }
     }
 }
