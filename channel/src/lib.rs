@@ -30,6 +30,7 @@ mod platform;
 mod server;
 mod slurm_key;
 mod symlinks;
+mod systemd;
 mod tasks;
 mod time_zone;
 
@@ -66,6 +67,7 @@ pub use platform::{FreeMemory, Platform, Random, WallClock};
 pub use server::{PortKind, divert_relays, serve, serve_for};
 pub use slurm_key::{DaemonAuth, KeyClient, KeyFiles, RunFolder};
 pub use symlinks::link_flags;
+pub use systemd::sd_notify;
 pub use tasks::spawn;
 
 /// Largest message that any service accepts, bytes: a log entry of 1 MiB, and framing.

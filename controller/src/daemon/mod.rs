@@ -12,7 +12,6 @@ mod files;
 mod flags;
 mod log;
 mod name;
-mod notify;
 mod output;
 mod own_files;
 mod pid_file;

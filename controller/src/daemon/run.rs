@@ -8,7 +8,7 @@ use muster_channel::EarlySignals;
 use super::flags::{CommandLine, Flags, HELP, StoreAction};
 use super::plan::Plan;
 use super::state_record::StateRecord;
-use super::{auth, backup, copy, detach, files, log, notify, pid_file, recover, serve, skip};
+use super::{auth, backup, copy, detach, files, log, pid_file, recover, serve, skip};
 
 /// Runs until a signal ends the controller, or it cannot continue.
 pub(crate) fn run() -> Result<()> {
@@ -83,7 +83,7 @@ fn start(flags: &Flags, plan: Plan, early: EarlySignals, ready: Option<&detach::
     }
     files::raise_limit();
     serve::serve(plan, pid_file, record, early, || {
-        notify::ready();
+        muster_channel::sd_notify("READY=1");
         if let Some(ready) = ready {
             ready.up();
         }

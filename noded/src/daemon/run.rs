@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use muster_channel::outside::Lane;
 use muster_channel::tls::Protected;
-use muster_channel::{EarlySignals, Platform};
+use muster_channel::{EarlySignals, Platform, sd_notify};
 use muster_model::agent::{AgentOptions, Record};
 use muster_noded::containment::protect_daemon;
 use muster_noded::devices::DeviceSearch;
@@ -312,12 +312,4 @@ fn write_pid_file(path: &Path) -> Result<()> {
     writeln!(file, "{}", std::process::id())?;
     fs::rename(&fresh, path)?;
     Ok(())
-}
-
-/// Tells systemd, if it waits for that.
-pub(super) fn sd_notify(state: &str) {
-    let Some(socket) = std::env::var_os("NOTIFY_SOCKET") else { return };
-    if let Ok(datagram) = std::os::unix::net::UnixDatagram::unbound() {
-        let _ = datagram.send_to(state.as_bytes(), socket);
-    }
 }

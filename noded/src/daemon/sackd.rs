@@ -12,7 +12,7 @@ use lexopt::Arg::{Long, Short};
 use lexopt::ValueExt;
 use muster_channel::joining::{Applicant, JoinError, conf_servers};
 use muster_channel::tls::{TlsMarker, TlsSite};
-use muster_channel::{DaemonAuth, EarlySignals, Home, KeyFiles, Platform, RunFolder, log};
+use muster_channel::{DaemonAuth, EarlySignals, Home, KeyFiles, Platform, RunFolder, log, sd_notify};
 use muster_dialect::conf::logging::level_number;
 use muster_dialect::conf::{Config, relocate};
 use tokio::runtime::{Builder, Runtime};
@@ -20,7 +20,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tracing::{info, warn};
 
 use super::configuration::read_own_files;
-use super::run::{daemonise, sd_notify};
+use super::run::daemonise;
 
 const HELP: &str = "\
 Usage: muster-noded sackd [OPTIONS]

@@ -8,11 +8,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use muster_channel::outside::steps_of_slurm;
-use muster_channel::{Home, SITE_CONF};
+use muster_channel::{Home, SITE_CONF, sd_notify};
 use tracing::{info, warn};
 
 use super::flags::Flags;
-use super::run::sd_notify;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
