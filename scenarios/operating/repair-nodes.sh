@@ -94,6 +94,7 @@ expect_match '\[repair-nodes starts=[0-9]+,[0-9]+ .*' "$(comment n1)" "a success
 expect_match 'rack 7 \[repair-nodes starts=[0-9]+ .*' "$(comment n2)" "the record follows a person's comment"
 expect_match '\[repair-nodes starts=[0-9]+ .*' "$(comment n4)" "a continued repair counts once"
 repair
+expect_match "[^ ]+ repair-nodes: Xid 63.*" "$(status n3)" "a reason that no health check takes for its own"
 expect "$(printf 'n%s waits: it is rebooting\n' 1 2 3 4)" "$OUT" "no test before the boot"
 
 # A person drains n3 during its reboot, and n4 during its test. Of two runs, only one tests a node.
@@ -135,7 +136,7 @@ repair --test-timeout 1
 expect "n1 stays out after 2 repairs in 7 days: 'Xid 79 on GPU 2'
 n2 has not finished its test in 1 s
 n2 stays out after 2 repairs in 7 days: '$TEXT'" "$OUT" "the limit"
-expect "fail Xid 79 on GPU 2, drained $TEXT, 6" "$(status n1), $(status n2), $(reboots)" "nodes that are given up"
+expect "fail Xid 79 on GPU 2, drained repair-nodes: $TEXT, 6" "$(status n1), $(status n2), $(reboots)" "nodes that are given up"
 [ ! -e expanded ] || wrong "a shell has expanded a reason"
 
 # Eight days later n1 still waits for a person. n2 was resumed, and its record is removed. n3 gets a first repair again.
