@@ -3,21 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use muster_model::cluster::{FEATURE_LEVEL_MAX, FIRST_LEVEL, Feature};
+use muster_model::cluster::FEATURE_LEVEL_MAX;
 
-use super::chance::Dice;
 use super::site::Shape;
 
-/// Feature levels of the programs at the start of a run with upgrades, and of the new ones. The first pair begins with
-/// leases, and is that of all stories.
-const LEVELS: [(u32, u32); 2] =
-    [(FIRST_LEVEL, Feature::ProofOfDeath.level()), (FEATURE_LEVEL_MAX - 1, FEATURE_LEVEL_MAX)];
+/// The feature level of the release before this one. A run with upgrades begins with its programs.
+const OLD_LEVEL: u32 = FEATURE_LEVEL_MAX - 1;
 
 /// Shared by hosts, faults and clients. Cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Changes {
-    old_level: u32,
-    pub(crate) new_level: u32,
     inner: Arc<Mutex<Inner>>,
 }
 
@@ -34,8 +29,6 @@ struct Inner {
     put_back: BTreeSet<String>,
     /// Whether an administrator wants to raise the feature level.
     level_wanted: bool,
-    /// Whether fence.conf may contain settings that older programs do not know.
-    new_words: bool,
     /// Controllers with a failing disk. They may end by themselves.
     ill: BTreeMap<String, u32>,
     disks_replaced: u64,
@@ -43,15 +36,12 @@ struct Inner {
 
 impl Changes {
     /// The state at the start of a run.
-    pub(crate) fn new(seed: u64, shape: &Shape) -> Self {
-        let pair = if shape.story.is_some() { 0 } else { Dice::new(seed, "levels").index(LEVELS.len()) };
-        let (old_level, new_level) = LEVELS[pair];
+    pub(crate) fn new(shape: &Shape) -> Self {
         let members = shape.controllers();
-        let level = |name: String| (name, if shape.upgrades() { old_level } else { new_level });
+        let level = |name: String| (name, if shape.upgrades() { OLD_LEVEL } else { FEATURE_LEVEL_MAX });
         let levels = members.iter().cloned().map(level).collect();
-        let new_words = !shape.upgrades();
-        let inner = Arc::new(Mutex::new(Inner { members, levels, new_words, ..Inner::default() }));
-        Self { old_level, new_level, inner }
+        let inner = Arc::new(Mutex::new(Inner { members, levels, ..Inner::default() }));
+        Self { inner }
     }
 
     /// The configured replicas.
@@ -68,7 +58,7 @@ impl Changes {
     pub(crate) fn add(&self, name: &str) {
         let mut inner = self.inner();
         inner.members.push(name.to_owned());
-        inner.levels.insert(name.to_owned(), self.new_level);
+        inner.levels.insert(name.to_owned(), FEATURE_LEVEL_MAX);
         inner.edits += 1;
     }
 
@@ -97,20 +87,20 @@ impl Changes {
 
     /// The newest feature level of the program on `name`'s host.
     pub(crate) fn level(&self, name: &str) -> u32 {
-        self.inner().levels.get(name).copied().unwrap_or(self.new_level)
+        self.inner().levels.get(name).copied().unwrap_or(FEATURE_LEVEL_MAX)
     }
 
     /// Installs the new program on a host. Returns whether it is newer.
     pub(crate) fn upgrade(&self, name: &str) -> bool {
         let mut inner = self.inner();
         inner.put_back.remove(name);
-        inner.levels.insert(name.to_owned(), self.new_level) == Some(self.old_level)
+        inner.levels.insert(name.to_owned(), FEATURE_LEVEL_MAX) == Some(OLD_LEVEL)
     }
 
     /// Installs the old program again. Returns whether the host had the new one.
     pub(crate) fn downgrade(&self, name: &str) -> bool {
         let mut inner = self.inner();
-        let newer = inner.levels.insert(name.to_owned(), self.old_level) == Some(self.new_level);
+        let newer = inner.levels.insert(name.to_owned(), OLD_LEVEL) == Some(FEATURE_LEVEL_MAX);
         if newer {
             inner.put_back.insert(name.to_owned());
         }
@@ -132,25 +122,15 @@ impl Changes {
         self.inner().level_wanted
     }
 
-    /// The new level is in force, so configuration files may use its settings.
-    pub(crate) fn write_new_words(&self) {
-        self.inner().new_words = true;
-    }
-
-    /// Whether configuration files may use the new settings.
-    pub(crate) fn has_new_words(&self) -> bool {
-        self.inner().new_words
-    }
-
     /// Whether `name` ended with error `why` because its program is too old.
     pub(crate) fn is_too_old(&self, name: &str, why: &str) -> bool {
-        self.level(name) == self.old_level && why.contains("feature level")
+        self.level(name) == OLD_LEVEL && why.contains("feature level")
     }
 
     /// Whether every controller has the new program.
     pub(crate) fn all_upgraded(&self) -> bool {
         let inner = self.inner();
-        inner.members.iter().all(|name| inner.levels.get(name) == Some(&self.new_level))
+        inner.members.iter().all(|name| inner.levels.get(name) == Some(&FEATURE_LEVEL_MAX))
     }
 
     /// Whether the disk of `name` fails from now on.

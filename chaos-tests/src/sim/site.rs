@@ -296,12 +296,11 @@ impl Shape {
         let text = if self.site { text + &self.site_conf() } else { text };
         let text = if self.training.is_some() { text + training::CONF } else { text };
         let mut files = vec![ConfigFile { path: "slurm.conf".into(), text }];
-        let leases = self.leases && changes.has_new_words();
         let proof = if self.witnesses { "witness" } else { "lease" };
         let lease_s = if self.training.is_some() { training::LEASE_S } else { LEASE_S };
-        let words = if leases { format!("ProofOfDeath={proof} LeaseSec={lease_s}\n") } else { String::new() };
+        let words = if self.leases { format!("ProofOfDeath={proof} LeaseSec={lease_s}\n") } else { String::new() };
         let fences = if self.fencing { self.fence_conf() } else { String::new() };
-        if self.fencing || leases {
+        if self.fencing || self.leases {
             files.push(ConfigFile { path: "fence.conf".into(), text: words + &fences });
         }
         if self.site {
@@ -354,7 +353,7 @@ mod tests {
     fn the_configuration_has_no_findings() {
         let shape = Shape { fencing: true, leases: true, ..Shape::default() };
         let stored: Vec<_> =
-            shape.files(&Changes::new(1, &shape)).files.into_iter().map(|file| (file.path, file.text)).collect();
+            shape.files(&Changes::new(&shape)).files.into_iter().map(|file| (file.path, file.text)).collect();
         let parsed = muster_dialect::conf::parse(&muster_dialect::conf::Stored(&stored), "slurm.conf");
         let found: Vec<String> = parsed.diagnostics.iter().map(ToString::to_string).collect();
         assert_eq!(found, Vec::<String>::new());

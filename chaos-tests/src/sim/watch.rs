@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::state::JobState;
-use muster_model::cluster::{Cluster, Job};
+use muster_model::cluster::{Cluster, FEATURE_LEVEL_MAX, Job};
 use muster_proto::durable::{FenceState, NodeBase, NodePhase};
 use muster_raft_store::{Replica, Role};
 
@@ -286,7 +286,7 @@ impl Watch {
 
     /// A program may only be too old for the feature level in force.
     pub(crate) fn check_refused(&mut self, refused: u64) {
-        if refused > 0 && self.level < self.world.changes.new_level {
+        if refused > 0 && self.level < FEATURE_LEVEL_MAX {
             let level = self.level;
             self.breaches.insert(format!("P10 always-on: an older program was refused at feature level {level}"));
         }

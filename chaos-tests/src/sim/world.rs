@@ -91,7 +91,7 @@ impl World {
         let skew =
             |name: String| (name.clone(), Arc::new(AtomicI64::new(skew_ms(seed, &name) + shape.clock_ahead_ms())));
         let skews = controllers.into_iter().map(skew).collect();
-        let (seats, bmcs, changes) = (Seats::default(), bmcs(seed, &shape), Changes::new(seed, &shape));
+        let (seats, bmcs, changes) = (Seats::default(), bmcs(seed, &shape), Changes::new(&shape));
         let (replica_port, switches) = (Arc::new(REPLICA_PORT.into()), Switches::default());
         oracle.seen().site.has_programs = shape.site;
         oracle.seen().links.controllers = shape.controllers();

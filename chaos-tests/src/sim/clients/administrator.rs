@@ -1,5 +1,4 @@
-//! The administrator edits slurm.conf, adds and removes controllers, finishes upgrades and uses the
-//! new settings, all during faults.
+//! The administrator edits slurm.conf, adds and removes controllers, and finishes upgrades, all during faults.
 
 use std::time::Duration;
 
@@ -88,38 +87,31 @@ async fn finish_upgrade(world: &World, client: &Client) {
         world.trace.event(&format!("asked too early for the new level: {}", shown(&told)));
         return;
     }
-    let done = until_done(world, client, finish, "upgrade finished").await;
-    if done && world.shape.leases && !world.changes.has_new_words() {
-        world.trace.event("nodes shall keep leases");
-        world.changes.write_new_words();
-        world.changes.edit();
-        reconfigure(world, client).await;
-    }
+    until_done(world, client, finish, "upgrade finished").await;
 }
 
 fn change(name: &str, change: Change) -> request::Body {
     request::Body::ChangeReplica(ChangeReplica { name: name.to_owned(), change: change.into() })
 }
 
-/// Repeats the request until it is complete. Returns whether it succeeded.
-async fn until_done(world: &World, client: &Client, body: request::Body, what: &str) -> bool {
+/// Repeats the request until it is complete.
+async fn until_done(world: &World, client: &Client, body: request::Body, what: &str) {
     for _ in 0..TRIES_MAX {
         let told = client.call(body.clone()).await;
         let done = matches!(&told, Ok(reply::Body::Done(done)) if done.count > 0 || done.version > 0);
         if done {
             world.oracle.seen().deeds.push((what.to_owned(), true));
             world.trace.event(&format!("{what}: {}", shown(&told)));
-            return true;
+            return;
         }
         // "nothing to finish" is a success too.
         if matches!(body, request::Body::FinishUpgrade(_)) && told.is_ok() {
-            return false;
+            return;
         }
         sleep(LOOK * 5).await;
     }
     world.oracle.seen().deeds.push((what.to_owned(), false));
     world.trace.event(&format!("never {what}"));
-    false
 }
 
 fn shown(told: &Result<reply::Body, muster_channel::CallError>) -> String {

@@ -117,7 +117,7 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
     users.extend(world.shape.links.map(|_| tokio::spawn(passer_by::run(world.clone()))));
     let dynamic = world.shape.node_names().into_iter().skip(world.shape.static_nodes());
     users.extend(dynamic.map(|node| tokio::spawn(scaler::run(world.clone(), node))));
-    users.extend((world.shape.site && !world.shape.upgrades()).then(|| tokio::spawn(external::run(world.clone()))));
+    users.extend(world.shape.site.then(|| tokio::spawn(external::run(world.clone()))));
     let lasts = world.shape.story.is_some_and(|story| story.lasting) || (world.shape.bad_day && world.shape.leases);
     users.extend(lasts.then(|| tokio::spawn(lasting::run(world.clone()))));
     if world.shape.outlasts_limits() {

@@ -71,10 +71,10 @@ async fn het_jobs(world: &World) {
     }
 }
 
-/// More than the pool takes. Some are cancelled or requeued, in any phase. Before an upgrade there are no buffers.
+/// More than the pool takes. Some are cancelled or requeued, in any phase.
 async fn buffered_jobs(world: &World) {
     let (mut dice, user) = (Dice::new(world.seed, "buffers"), patient(world, FIRST_UID, "buffers"));
-    for number in (0..BUFFERED_JOBS).filter(|_| !world.shape.upgrades()) {
+    for number in 0..BUFFERED_JOBS {
         let (name, work) = (format!("{BUFFERED}{number}"), script_of(dice.between(100, 1_500)));
         let script = [b"#!/bin/sh\n#BB_LUA pool=fast capacity=1\n", &work[..]].concat().into();
         let asked = Submit { spec: Some(job(&name)), script, ..Submit::default() };
