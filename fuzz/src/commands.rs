@@ -3,23 +3,39 @@
 use muster_model::cluster::Outcome;
 use muster_model::sched::{Standing, Update, will_run};
 use muster_proto::durable::{
-    CancelJobs, JobTarget, RecordPrepared, RecordReleased, SubmitJob, UpdateNode, UpdatePartition, command::Body,
+    AssociationFilter, AssociationSettings, CancelJobs, JobTarget, Limit, LimitKind, ModifyAccounts, NameListChange,
+    PutReservation, RecordPrepared, RecordReleased, SubmitJob, UpdateNode, UpdatePartition, accounting_change::Change,
+    command::Body,
 };
 
 use crate::choices::Choices;
-use crate::requests::{PARTITION_KEYS, job, partition, update};
-use crate::world::World;
+use crate::requests::{PARTITION_KEYS, RESERVATIONS, job, partition, update};
+use crate::world::{ACCOUNT, USERS, World};
+
+/// Limits of an account, each with the resource that it counts.
+const LIMITS: [(LimitKind, &str); 8] = [
+    (LimitKind::GrpJobs, ""),
+    (LimitKind::MaxJobs, ""),
+    (LimitKind::MaxWallPerJob, ""),
+    (LimitKind::GrpTres, "cpu"),
+    (LimitKind::GrpTres, "node"),
+    (LimitKind::GrpTresRunMins, "cpu"),
+    (LimitKind::MaxTresPerJob, "mem"),
+    (LimitKind::MaxTresPerNode, "cpu"),
+];
 
 /// Carries out one event.
 pub(crate) fn play(world: &mut World, choices: &mut Choices) -> Outcome {
-    match choices.below(12) {
+    match choices.below(14) {
         0..5 => submit(world, choices),
         5 | 6 => change_job(world, choices),
         7 => change_partition(world, choices),
         8 => change_node(world, choices),
         9 => cancel(world, choices),
         10 => held(world, choices),
-        _ => released(world, choices),
+        11 => released(world, choices),
+        12 => limit_account(world, choices),
+        _ => reserve(world, choices),
     }
 }
 
@@ -64,6 +80,32 @@ fn change_node(world: &mut World, choices: &mut Choices) -> Outcome {
         }
     }
     world.client(0, Body::UpdateNode(update))
+}
+
+fn limit_account(world: &mut World, choices: &mut Choices) -> Outcome {
+    let (kind, tres) = choices.one_of(&LIMITS);
+    let limits = vec![Limit { kind: kind.into(), tres: tres.to_owned(), value: choices.number() }];
+    world.change_accounting(Change::ModifyAccounts(ModifyAccounts {
+        filter: Some(AssociationFilter { accounts: vec![ACCOUNT.to_owned()], ..AssociationFilter::default() }),
+        settings: Some(AssociationSettings { limits, ..AssociationSettings::default() }),
+        ..ModifyAccounts::default()
+    }))
+}
+
+/// Creates or changes a reservation of one user.
+fn reserve(world: &mut World, choices: &mut Choices) -> Outcome {
+    let (user, uid) = choices.one_of(&USERS);
+    let reservation = PutReservation {
+        name: choices.text(&RESERVATIONS),
+        create: !choices.rarely(4),
+        start_ms: Some(world.now_ms + choices.one_of(&[0, 600_000])),
+        duration_s: Some(choices.one_of(&[3_600, 60])),
+        nodes: Some(choices.text(&["n1", "n[2-3]", "n[1-4]"])),
+        users: Some(NameListChange { names: vec![user.to_owned()], uids: vec![uid], ..NameListChange::default() }),
+        add_flags: (0..choices.below(3)).map(|_| choices.below(22).into()).collect(),
+        ..PutReservation::default()
+    };
+    world.client(0, Body::PutReservation(reservation))
 }
 
 fn cancel(world: &mut World, choices: &mut Choices) -> Outcome {

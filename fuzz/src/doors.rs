@@ -5,7 +5,7 @@
 //! tested here: the sender is fixed.
 
 use muster_model::agent::{Agent, AgentOptions, Input};
-use muster_model::cluster::{Cluster, Row, Table};
+use muster_model::cluster::{Cluster, Outcome, Row, Table};
 use muster_proto::durable::{Batch, CreateStep, SubmitJob, command::Body};
 use muster_proto::wire::{
     BroadcastChunk, FromNode, ListPids, OpenReplica, RaftFrame, Request, Signed, ToNode, ToTasks, from_node, report,
@@ -14,15 +14,15 @@ use muster_proto::wire::{
 use prost::Message;
 
 use crate::choices::Choices;
-use crate::commands::play;
-use crate::world::World;
+use crate::requests::job;
+use crate::world::{USERS, World};
 
 /// Messages of one run.
 const MESSAGES_MAX: usize = 16;
 /// A user without special rights.
-const MALLORY: u32 = 1_001;
-/// Creates the initial state: jobs of two users, some of them running.
-const BEFORE: &[u8] = &[0, 200, 0, 200, 255, 200, 0, 200, 100, 200, 255, 200, 10, 200, 22, 200];
+const MALLORY: u32 = USERS[0].1;
+/// Jobs of each user in the initial state. Some of them run.
+const JOBS_OF_USER: usize = 3;
 
 fn messages<M: Message + Default>(mut data: &[u8]) -> impl Iterator<Item = M> {
     std::iter::from_fn(move || M::decode_length_delimited(&mut data).ok()).take(MESSAGES_MAX)
@@ -30,9 +30,11 @@ fn messages<M: Message + Default>(mut data: &[u8]) -> impl Iterator<Item = M> {
 
 fn inhabited() -> World {
     let mut world = World::new(0);
-    let mut choices = Choices(BEFORE);
-    while !choices.are_over() {
-        play(&mut world, &mut choices);
+    for (name, uid) in USERS.repeat(JOBS_OF_USER) {
+        let mut spec = job(&mut Choices(&[]));
+        (spec.identity.uid, spec.identity.user_name) = (uid, name.to_owned());
+        let submitted = world.client(uid, Body::SubmitJob(SubmitJob { spec: Some(spec), ..SubmitJob::default() }));
+        assert!(matches!(submitted, Outcome::Done(_)), "{submitted:?}");
     }
     crate::planner::schedule(&mut world);
     world
@@ -55,7 +57,7 @@ fn command(body: request::Body) -> Option<Body> {
     Some(match body {
         Asked::Submit(asked) => {
             let mut spec = asked.spec?;
-            spec.identity.uid = MALLORY;
+            (spec.identity.uid, spec.identity.user_name) = (MALLORY, USERS[0].0.to_owned());
             let (script, environment) = (asked.script, asked.environment);
             Body::SubmitJob(SubmitJob {
                 spec: Some(spec),
@@ -81,6 +83,9 @@ fn command(body: request::Body) -> Option<Body> {
         Asked::NotifyJob(asked) => Body::NotifyJob(asked),
         Asked::RequestFence(asked) => Body::RequestFence(asked),
         Asked::CancelFence(asked) => Body::CancelFence(asked),
+        Asked::PutReservation(asked) => Body::PutReservation(asked),
+        Asked::DeleteReservation(asked) => Body::DeleteReservation(asked),
+        Asked::ChangeAccounting(asked) => Body::ChangeAccounting(asked),
         _ => return None,
     })
 }

@@ -3,7 +3,7 @@
 
 use muster_model::cluster::Outcome;
 use muster_model::sched::{Limits, Standing};
-use muster_proto::durable::command::Body;
+use muster_proto::durable::{CommitPlan, command::Body};
 
 use crate::choices::Choices;
 use crate::commands::play;
@@ -33,6 +33,8 @@ pub(crate) fn schedule(world: &mut World) {
     }
     let anew = Standing::of(&world.cluster).plan(&Limits::default());
     let wanted = standing.plan(&Limits::default());
+    // A standing that follows looks at fewer jobs.
+    let anew = CommitPlan { considered: wanted.considered, ..anew };
     assert_eq!(wanted, anew, "a standing that followed each change plans otherwise than a new one");
     world.standing = standing;
     if wanted.placements.is_empty() && wanted.waiting_jobs.is_empty() {

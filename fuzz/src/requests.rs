@@ -5,6 +5,7 @@ use muster_proto::durable::{
 };
 
 use crate::choices::Choices;
+use crate::world::USERS;
 
 const NODES: [&str; 8] = ["", "n1", "n[1-2]", "n[1-3]", "n[1-4]", "n1,n1", "n4", "n1 n2"];
 const LICENCES: [&str; 16] = [
@@ -54,6 +55,8 @@ const PARTITIONS: [&str; 14] = [
     "two,two",
     "nosuch",
 ];
+
+pub(crate) const RESERVATIONS: [&str; 2] = ["r1", "r2"];
 
 /// Keys and values for changes of a partition.
 pub(crate) const PARTITION_KEYS: [(&str, &str); 16] = [
@@ -134,13 +137,15 @@ pub(crate) fn job(choices: &mut Choices) -> JobSpec {
         ranges: vec![TaskRange { first: choices.count(), last: choices.count(), step: choices.count() }],
         max_running: choices.count(),
     });
+    let (user_name, uid) = choices.one_of(&USERS);
+    let reservation = if choices.rarely(6) { choices.text(&RESERVATIONS) } else { String::new() };
     JobSpec {
         kind: if array.is_some() { JobKind::Batch } else { JobKind::Alloc }.into(),
         name: "fuzz".to_owned(),
         request: request(choices),
         array,
-        identity: Identity { uid: 1_001 + u32::from(choices.below(2)), ..Identity::default() },
-        policy: Policy { partitions: partition(choices), ..Policy::default() },
+        identity: Identity { uid, user_name: user_name.to_owned(), ..Identity::default() },
+        policy: Policy { partitions: partition(choices), reservation, ..Policy::default() },
         timing: Timing { time_limit_s, ..Timing::default() },
         ..JobSpec::default()
     }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use muster_model::cluster::{Changes, Cluster, Outcome, Row, Table};
+use muster_model::cluster::{Changes, Cluster, FEATURE_LEVEL_MAX, Outcome, Row, Table};
 use muster_model::sched::Standing;
 use muster_proto::durable::{
-    Batch, Channel, Command, ConfigFile, ConfigFiles, FoundCluster, Hardware, Origin, RegisterNode, RequestKey,
-    command::Body,
+    AccountingChange, AddAccounts, AddUsers, Batch, ChangeAccounting, Channel, Command, ConfigFile, ConfigFiles,
+    FoundCluster, Hardware, Origin, RegisterNode, RequestKey, accounting_change::Change, command::Body,
 };
 
 /// Settings of SelectType that count different resources.
@@ -26,6 +26,8 @@ GresTypes=gpu
 Licenses=matlab:2,ansys:5
 PriorityType=priority/basic
 MaxArraySize=101
+AccountingStorageType=accounting_storage/slurmdbd
+AccountingStorageEnforce=associations,limits
 NodeName=n[1-2] CPUs=8 Sockets=2 CoresPerSocket=2 ThreadsPerCore=2 RealMemory=4000 Gres=gpu:2 Features=fast State=UNKNOWN
 NodeName=n[3-4] CPUs=4 Sockets=1 CoresPerSocket=4 ThreadsPerCore=1 RealMemory=4000 Gres=gpu:2 Features=slow Weight=5 State=UNKNOWN
 PartitionName=debug Nodes=n[1-4] Default=YES MaxTime=INFINITE State=UP
@@ -37,6 +39,10 @@ PartitionName=user Nodes=n[1-4] ExclusiveUser=YES State=UP
 PartitionName=cap Nodes=n[1-4] MaxCPUsPerNode=3 State=UP
 PartitionName=mem Nodes=n[1-4] DefMemPerNode=1500 MaxMemPerNode=2000 State=UP
 ";
+
+pub(crate) const ACCOUNT: &str = "physics";
+/// The names and uids of the users who submit jobs.
+pub(crate) const USERS: [(&str, u32); 2] = [("alice", 1_001), ("bob", 1_002)];
 
 /// (sockets, cores of each, threads of each) of n1 to n4.
 const MACHINES: [(u32, u32, u32); 4] = [(2, 2, 2), (2, 2, 2), (1, 4, 1), (1, 4, 1)];
@@ -77,11 +83,29 @@ impl World {
             cluster_name: "fuzz".to_owned(),
             generation: 1,
             config: Some(ConfigFiles { files: vec![file] }),
-            feature_level: 1,
+            feature_level: FEATURE_LEVEL_MAX,
         }));
         assert!(matches!(founded, Outcome::Done(_)), "{founded:?}");
         (1u8..).zip(MACHINES).for_each(|(number, machine)| world.register(number, machine));
+        world.add_users();
         world
+    }
+
+    /// Both users of the jobs belong to one account.
+    fn add_users(&mut self) {
+        let accounts = vec![ACCOUNT.to_owned()];
+        let account = Change::AddAccounts(AddAccounts { names: accounts.clone(), ..AddAccounts::default() });
+        let names = USERS.map(|(name, _)| name.to_owned()).into();
+        for change in [account, Change::AddUsers(AddUsers { names, accounts, ..AddUsers::default() })] {
+            let added = self.change_accounting(change);
+            assert!(matches!(added, Outcome::Done(_)), "{added:?}");
+        }
+    }
+
+    /// Applies a change that root makes with sacctmgr.
+    pub(crate) fn change_accounting(&mut self, change: Change) -> Outcome {
+        let changes = vec![AccountingChange { change: Some(change) }];
+        self.client(0, Body::ChangeAccounting(ChangeAccounting { changes }))
     }
 
     fn register(&mut self, number: u8, (sockets, cores_per_socket, threads_per_core): (u32, u32, u32)) {
@@ -112,7 +136,7 @@ impl World {
         let batch = Batch {
             stamp_ms: self.now_ms,
             time_corrections: 0,
-            feature_level: 1,
+            feature_level: FEATURE_LEVEL_MAX,
             generation: 1,
             commands: vec![command],
         };
