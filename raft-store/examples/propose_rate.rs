@@ -12,6 +12,7 @@ use bytes::Bytes;
 use futures::FutureExt;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use muster_model::cluster::FEATURE_LEVEL_MAX;
 use muster_proto::durable::{
     AdmitReplica, Batch, Channel, Command, ConfigFile, ConfigFiles, FoundCluster, Origin, command::Body,
 };
@@ -72,7 +73,13 @@ impl Transport for InProcess {
 fn batch(body: Body) -> Batch {
     let origin = Origin { channel: Channel::Leader as i32, admin: true, ..Origin::default() };
     let command = Command { origin: Some(origin), request: None, body: Some(body) };
-    Batch { stamp_ms: 1_000, time_corrections: 0, feature_level: 1, generation: 1, commands: vec![command] }
+    Batch {
+        stamp_ms: 1_000,
+        time_corrections: 0,
+        feature_level: FEATURE_LEVEL_MAX,
+        generation: 1,
+        commands: vec![command],
+    }
 }
 
 fn founding() -> Batch {
@@ -83,7 +90,7 @@ fn founding() -> Batch {
         cluster_name: "bench".into(),
         generation: 1,
         config: Some(config),
-        feature_level: 1,
+        feature_level: FEATURE_LEVEL_MAX,
     }))
 }
 

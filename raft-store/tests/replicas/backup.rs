@@ -53,15 +53,13 @@ async fn a_snapshot_does_not_change_with_later_writes() {
 
 #[tokio::test(start_paused = true)]
 async fn a_snapshot_is_compressed_only_when_its_feature_level_is_in_force() {
-    let three = Three::found().await;
+    let three = Three::found_at(Feature::CompressedSnapshots.level() - 1).await;
     let leader = &three.replicas[&1];
     for number in 0..50 {
         write(leader, number).await.unwrap();
     }
-    let level = Feature::CompressedSnapshots.level();
-    leader.propose(raise_level_to(level - 1)).await.unwrap();
     let plain = saved(leader).await;
-    leader.propose(raise_level_to(level)).await.unwrap();
+    leader.propose(raise_level()).await.unwrap();
     let compressed = saved(leader).await;
     let has_note = |file: &[u8]| file.windows(7).any(|text| text == b"note 42");
     assert_eq!((has_note(&plain), has_note(&compressed)), (true, false));

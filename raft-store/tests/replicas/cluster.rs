@@ -56,6 +56,10 @@ pub(crate) struct Three {
 
 impl Three {
     pub(crate) async fn found() -> Three {
+        Self::found_at(FEATURE_LEVEL_MAX).await
+    }
+
+    pub(crate) async fn found_at(feature_level: u32) -> Three {
         let network = Network::default();
         let disks: BTreeMap<u64, MemoryDisk> = (1..=3).map(|replica| (replica, MemoryDisk::new(replica))).collect();
         let mut replicas = BTreeMap::new();
@@ -63,7 +67,7 @@ impl Three {
             replicas.insert(*replica, open(&network, disk, *replica).await);
         }
         let first = &replicas[&1];
-        first.found(founding(), address(1)).await.unwrap();
+        first.found(founding_at(feature_level), address(1)).await.unwrap();
         for replica in [2, 3] {
             first.add_learner(peer(replica)).await.unwrap();
             first.promote(replica).await.unwrap();
@@ -112,27 +116,35 @@ impl Three {
 fn batch(body: Body) -> Batch {
     let origin = Origin { channel: Channel::Leader as i32, admin: true, ..Origin::default() };
     let command = Command { origin: Some(origin), request: None, body: Some(body) };
-    Batch { stamp_ms: 1_000, time_corrections: 0, feature_level: 1, generation: 1, commands: vec![command] }
+    Batch {
+        stamp_ms: 1_000,
+        time_corrections: 0,
+        feature_level: FEATURE_LEVEL_MAX,
+        generation: 1,
+        commands: vec![command],
+    }
 }
 
 pub(crate) fn founding() -> Batch {
+    founding_at(FEATURE_LEVEL_MAX)
+}
+
+pub(crate) fn founding_at(feature_level: u32) -> Batch {
     let config = ConfigFiles { files: vec![ConfigFile { path: "slurm.conf".into(), text: SLURM_CONF.into() }] };
-    batch(Body::FoundCluster(FoundCluster {
+    let founding = batch(Body::FoundCluster(FoundCluster {
         cluster_id: CLUSTER_ID.to_vec().into(),
         cluster_name: "test".into(),
         generation: 1,
         config: Some(config),
-        feature_level: 1,
-    }))
+        feature_level,
+    }));
+    Batch { feature_level, ..founding }
 }
 
 /// The command that puts the newest feature level in force.
 pub(crate) fn raise_level() -> Batch {
-    raise_level_to(FEATURE_LEVEL_MAX)
-}
-
-pub(crate) fn raise_level_to(level: u32) -> Batch {
-    batch(Body::RaiseFeatureLevel(RaiseFeatureLevel { level }))
+    let raise = batch(Body::RaiseFeatureLevel(RaiseFeatureLevel { level: FEATURE_LEVEL_MAX }));
+    Batch { feature_level: FEATURE_LEVEL_MAX - 1, ..raise }
 }
 
 fn note_text(number: u64) -> String {

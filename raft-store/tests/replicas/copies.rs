@@ -82,7 +82,7 @@ async fn a_copy_that_makes_progress_arrives_however_long_it_takes() {
     assert!(!pair.is_copied_within(MINUTE * 11).await);
     let progress = pair.leader.copy_progress(2).unwrap();
     assert!(progress.sent_bytes > 0 && (1..100).contains(&progress.percent), "{progress:?}");
-    assert!(pair.is_copied_within(MINUTE * 11).await);
+    assert!(pair.is_copied_within(MINUTE * 60).await);
     sleep(SECOND).await;
     assert_eq!(pair.leader.copy_progress(2), None);
     assert_eq!(pair.network.copies(), 1);

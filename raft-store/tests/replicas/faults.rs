@@ -166,27 +166,28 @@ async fn a_store_is_opened_under_its_own_identity_only() {
 
 async fn open_with_an_old_program(disk: &MemoryDisk) -> Result<Replica, OpenError> {
     let store = StoreKind::Memory(disk.clone());
-    let old = Options { feature_level_max: 1, ..options(store.clone(), 1) };
+    let old = Options { feature_level_max: FEATURE_LEVEL_MAX - 1, ..options(store.clone(), 1) };
     Replica::open(old, identity(1, &store), Network::default().transport(1)).await
 }
 
 #[tokio::test(start_paused = true)]
 async fn an_old_program_does_not_open_rows_of_a_newer_level() {
     let (disk, replica) = one().await;
-    replica.propose(raise_level()).await.unwrap();
     // This flushes the rows.
     replica.stop().await;
     let refused = open_with_an_old_program(&disk).await;
     let Err(OpenError::TooNew { level, understands, .. }) = refused else { panic!("opened: {:?}", refused.err()) };
-    assert_eq!((level, understands), (FEATURE_LEVEL_MAX, 1));
+    assert_eq!((level, understands), (FEATURE_LEVEL_MAX, FEATURE_LEVEL_MAX - 1));
     reopen(&disk).await.unwrap();
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_log_with_entries_of_a_newer_program_is_not_damaged() {
-    let (disk, replica) = one().await;
+    let disk = MemoryDisk::new(1);
+    let replica = open(&Network::default(), &disk, 1).await;
+    replica.found(founding_at(FEATURE_LEVEL_MAX - 1), address(1)).await.unwrap();
     replica.propose(raise_level()).await.unwrap();
-    for number in 10..12 {
+    for number in 0..12 {
         write(&replica, number).await.unwrap();
     }
     // The rows were not flushed, so only the log has the new level.
