@@ -3,6 +3,7 @@
 //! A receiver first gets the rows as of one entry. Then it *catches up*: it gets the entries after that one.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
@@ -18,6 +19,8 @@ pub(crate) struct Copies {
     /// A copy ends when its sender is dropped, which openraft may do at any time.
     running: Mutex<BTreeMap<u64, Weak<RunningCopy>>>,
     catch_ups: Mutex<BTreeMap<u64, CatchUp>>,
+    /// The entries up to this one have no room on the disk. A follower that still lacks one of them gets a copy.
+    no_room_up_to: AtomicU64,
     /// The failures of copies that this replica has sent or received.
     pub(crate) failures: Repeats,
 }
@@ -35,8 +38,6 @@ struct CatchUp {
     /// The last entry that the receiver has, and since when.
     index: u64,
     since: Instant,
-    /// The entries after `index` are not kept any longer.
-    is_abandoned: bool,
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -54,8 +55,7 @@ impl Copies {
 
     /// The receiver has installed the copy.
     pub(super) fn begin_catch_up(&self, replica: u64, copy: &RunningCopy) {
-        lock(&self.catch_ups)
-            .insert(replica, CatchUp { index: copy.index, since: Instant::now(), is_abandoned: false });
+        lock(&self.catch_ups).insert(replica, CatchUp { index: copy.index, since: Instant::now() });
     }
 
     pub(crate) fn progress(&self, replica: u64) -> Option<CopyProgress> {
@@ -78,7 +78,7 @@ impl Copies {
     /// The indexes after which a receiver needs all entries.
     pub(crate) fn needed_after(&self) -> BTreeSet<u64> {
         let mut indexes: BTreeSet<u64> = self.sending().iter().map(|copy| copy.index).collect();
-        indexes.extend(lock(&self.catch_ups).values().filter(|it| !it.is_abandoned).map(|it| it.index));
+        indexes.extend(lock(&self.catch_ups).values().map(|it| it.index));
         indexes
     }
 
@@ -87,19 +87,17 @@ impl Copies {
         for copy in self.sending().iter().filter(|copy| copy.index < index) {
             copy.abandoned.notify_one();
         }
-        for catch_up in lock(&self.catch_ups).values_mut().filter(|catch_up| catch_up.index < index) {
-            catch_up.is_abandoned = true;
-        }
+        lock(&self.catch_ups).retain(|_, catch_up| catch_up.index >= index);
     }
 
-    /// Ends the catch-up of `replica` if it was given up, and returns whether it was.
-    pub(super) fn take_abandoned(&self, replica: u64) -> bool {
-        let mut catch_ups = lock(&self.catch_ups);
-        let is_abandoned = catch_ups.get(&replica).is_some_and(|catch_up| catch_up.is_abandoned);
-        if is_abandoned {
-            catch_ups.remove(&replica);
-        }
-        is_abandoned
+    /// Ends the appends to all followers that lack an entry up to `index`, because they delay its purge.
+    pub(crate) fn note_no_room(&self, index: u64) {
+        self.no_room_up_to.fetch_max(index, Ordering::Relaxed);
+    }
+
+    /// Whether a follower whose last entry is `index` needs entries that have no room.
+    pub(super) fn is_too_far_behind(&self, index: u64) -> bool {
+        index < self.no_room_up_to.load(Ordering::Relaxed)
     }
 
     fn sending(&self) -> Vec<Arc<RunningCopy>> {

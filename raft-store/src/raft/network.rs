@@ -139,9 +139,8 @@ impl Link {
             let reply = decode_append_reply(answer?, previous, last).map_err(unreachable)?;
             self.check_reply(&vote, before, &reply)?;
             // openraft purges no entry that a stream of appends has yet to send. An error ends the stream.
-            if last != previous && self.network.copies.take_abandoned(self.to.replica) {
-                self.log_failed_copy(copy::LOG_TOO_LARGE);
-                return Err(unreachable(copy::LOG_TOO_LARGE));
+            if last != previous && last.is_some_and(|last| self.network.copies.is_too_far_behind(last.index)) {
+                return Err(self.too_far_behind());
             }
             Ok(reply)
         }
@@ -171,6 +170,15 @@ impl Link {
             known.note(replica, vote, *up_to);
         }
         Ok(())
+    }
+
+    fn too_far_behind(&self) -> RPCError<Types> {
+        let (replica, address) = (self.to.replica, &self.to.address);
+        let why = "the log entries that it lacks take more than a quarter of the free space on the leader's disk";
+        if self.network.copies.failures.is_due(replica, why) {
+            tracing::warn!(replica, address, why, "a controller is too far behind, and gets a copy of the state");
+        }
+        unreachable(why)
     }
 
     fn distrusted(&self) -> RPCError<Types> {

@@ -1,5 +1,5 @@
-//! Purges the log after each flush of the rows. The leader delays that while a copy of the state or its catch-up makes
-//! progress, within a quarter of the free space (docs/adr/0095).
+//! Purges the log after each flush of the rows. The leader delays that while a copy of the state, its catch-up or a
+//! slow follower makes progress, within a quarter of the free space (docs/adr/0095).
 //!
 //! openraft would purge the entries that the receiver of a snapshot needs next, so its own purge is off.
 
@@ -40,7 +40,7 @@ pub(super) async fn purge_loop(replica: Arc<Inner>) {
     }
 }
 
-/// Starts the purge of the entries up to `last`. Returns false if some of them stay for a copy.
+/// Starts the purge of the entries up to `last`. Returns false if some of them stay for another replica.
 pub(super) async fn purge_up_to(replica: &Inner, last: u64) -> bool {
     let mut up_to = last;
     for needed_after in replica.copies.needed_after() {
@@ -52,7 +52,21 @@ pub(super) async fn purge_up_to(replica: &Inner, last: u64) -> bool {
     // It fails only if Raft has ended.
     let _ = replica.raft.trigger().purge_log(up_to).await;
     replica.copies.abandon(up_to);
-    up_to == last
+    let Some(purged) = purged_while_follower_lacks(replica, up_to) else { return up_to == last };
+    if !has_room_for(replica, purged + 1, last + 1).await {
+        replica.copies.note_no_room(up_to);
+    }
+    false
+}
+
+/// The last purged entry, if the entry `up_to` is still in the log and a follower lacks it. openraft then purges nothing
+/// for as long as its appends to that follower succeed.
+fn purged_while_follower_lacks(replica: &Inner, up_to: u64) -> Option<u64> {
+    let metrics = replica.raft.metrics();
+    let metrics = metrics.borrow_watched();
+    let purged = index(&metrics.purged);
+    let is_lacked = metrics.replication.as_ref()?.values().any(|matched| index(matched) < up_to);
+    (is_lacked && purged < up_to).then_some(purged)
 }
 
 /// Whether the entries `from..to` may stay. They may not if the disk does not tell.

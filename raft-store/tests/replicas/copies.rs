@@ -65,6 +65,19 @@ impl Pair {
         (LOG_KEEP..=LOG_KEEP + SNAPSHOT_EVERY).contains(&(metrics.last_index - metrics.purged_index))
     }
 
+    /// The learner is up to date at first. Then it answers each append, but stays about 150 entries behind.
+    async fn write_with_slow_learner(&self, free_bytes: u64) {
+        self.begin_copy(Duration::ZERO).await;
+        assert!(self.is_copied_within(SECOND).await);
+        self.write(100..101).await;
+        self.disks[0].set_free_bytes(free_bytes);
+        self.network.set_round_trip(SECOND * 3 / 2);
+        for number in 101..1_000 {
+            write(&self.leader, number).await.unwrap();
+            sleep(SECOND / 100).await;
+        }
+    }
+
     /// Leaves the learner with a complete copy, and with 100 further entries that it cannot acknowledge.
     async fn begin_catch_up(&self) {
         self.begin_copy(SECOND).await;
@@ -168,6 +181,25 @@ async fn a_catch_up_is_given_up_when_its_log_takes_more_than_a_quarter_of_the_fr
     pair.network.release_answers(1, 2);
     sleep(SECOND * 15).await;
     assert_eq!(pair.network.copies(), 2);
+    assert!(pair.is_copied_within(MINUTE).await);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_follower_needs_no_copy_while_the_leader_has_room_for_its_entries() {
+    let pair = Pair::new().await;
+    pair.write_with_slow_learner(1 << 40).await;
+    assert!(pair.is_copied_within(MINUTE).await);
+    sleep(SECOND * 3).await;
+    assert_eq!((pair.has_short_log(), pair.network.copies()), (true, 1));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_slow_follower_delays_the_purge_only_within_a_quarter_of_the_free_space() {
+    let pair = Pair::new().await;
+    // A quarter of this is about 120 entries.
+    pair.write_with_slow_learner(40_000).await;
+    assert!(pair.leader.metrics().purged_index > 200, "{:?}", pair.leader.metrics().purged_index);
+    pair.network.set_round_trip(Duration::ZERO);
     assert!(pair.is_copied_within(MINUTE).await);
 }
 

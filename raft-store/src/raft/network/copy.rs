@@ -28,8 +28,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// So many answers that it does not. They take longer than the transport needs to connect.
 const DENIALS_MAX: u32 = 3;
 
-/// Why a copy or its catch-up is abandoned.
-pub(super) const LOG_TOO_LARGE: &str =
+/// Why a copy is abandoned.
+const LOG_TOO_LARGE: &str =
     "the log entries since its beginning take more than a quarter of the free space on the sender's disk";
 
 impl Link {
@@ -53,7 +53,7 @@ impl Link {
         }
     }
 
-    pub(super) fn log_failed_copy(&self, why: &str) {
+    fn log_failed_copy(&self, why: &str) {
         let (replica, address) = (self.to.replica, &self.to.address);
         if self.network.copies.failures.is_due(replica, why) {
             tracing::warn!(
