@@ -73,6 +73,8 @@ PartitionName=batch Nodes=ALL Default=YES MaxTime=INFINITE DefaultTime=10
 
 def fence_conf(settings: Settings, agent: Path) -> str:
     text = f"LeaseSec={settings.lease} FenceWindow=90 FenceRetry=5 FenceRetryMax=10\n"
+    if not settings.cgroups:
+        text += "ProofOfDeath=witness\n"
     if settings.fencing:
         text += f'NodeName=n[1-{settings.nodes}] Agent={agent} Parameters="ip={SWITCH}" Timeout=10\n'
     return text

@@ -116,7 +116,7 @@ fn reported(body: report::Body) -> Body {
 
 /// The node's agent, with random messages from a leader.
 fn obey(data: &[u8]) {
-    let options = AgentOptions { kill_wait_s: 30, prolog: true, epilog: true, has_freezer: false };
+    let options = AgentOptions { kill_wait_s: 30, prolog: true, epilog: true, has_freezer: false, names_proof: true };
     let (mut agent, _) = Agent::restore(options, "boot", Vec::new(), Vec::new(), 0);
     for (now_ms, said) in (0..).zip(messages::<ToNode>(data)) {
         let input = match said.body {

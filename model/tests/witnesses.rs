@@ -9,7 +9,8 @@ use muster_proto::durable::{Witness, WitnessSet};
 use muster_proto::wire::{FencingToken, HeartbeatAck, Registered};
 use proptest::prelude::*;
 
-const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 1, prolog: false, epilog: false, has_freezer: false };
+const OPTIONS: AgentOptions =
+    AgentOptions { kill_wait_s: 1, prolog: false, epilog: false, has_freezer: false, names_proof: true };
 /// Time advances in steps of 1.
 const LEASE: u64 = 32;
 const HEARTBEAT: u64 = LEASE / 8;

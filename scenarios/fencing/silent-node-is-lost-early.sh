@@ -8,6 +8,7 @@
 . "$(dirname "$0")/../lib/fencing.sh"
 SLURMD_TIMEOUT=300
 MACHINES_CONF=SlurmctldParameters=enable_expedited_requeue
+confine_machines
 start_machines 6 "$RETRY" "NodeName=n[1-6] $IPMI Timeout=15" || exit 1
 # A node registers again when its witnesses change, and gets no job in that moment.
 await_witnesses

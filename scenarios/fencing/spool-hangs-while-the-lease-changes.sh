@@ -9,7 +9,7 @@ need bindfs
 mkdir "$DIR/disk" "$DIR/spool/n1"
 start disk bindfs -f "$DIR/disk" "$DIR/spool/n1"
 until_true 10 "the spool" mountpoint -q "$DIR/spool/n1" || exit 1
-start_machines 6 LeaseSec=20 || exit 1
+start_machines 6 ProofOfDeath=witness LeaseSec=20 || exit 1
 await_witnesses
 run_writer
 disk=$(cat "$DIR/run/disk.pid")

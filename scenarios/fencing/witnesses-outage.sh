@@ -1,10 +1,11 @@
 #!/bin/bash
 # The default of a site without fence agents: an outage of all controllers ends no job, however long it is. A node
-# that is cut off ends its own work, and its job runs again without an operator.
+# that is cut off freezes its own work, and its job runs again without an operator.
 # docs/operating/failed-nodes.md
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$SCENARIOS/lib/fencing.sh"
 LEASE=20
+confine_machines
 start_machines 6 LeaseSec=$LEASE || exit 1
 await_witnesses
 run_writer

@@ -6,7 +6,7 @@
 . "$SCENARIOS/lib/fencing.sh"
 need nft
 LEASE=20
-start_machines 6 LeaseSec=$LEASE || exit 1
+start_machines 6 ProofOfDeath=witness LeaseSec=$LEASE || exit 1
 await_witnesses
 run_writer
 

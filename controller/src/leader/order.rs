@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use muster_dialect::binding::DefaultBind;
+use muster_dialect::conf::Proof;
 use muster_dialect::step::StepId;
 use muster_dialect::tres::{GPU, MPS, is_part_of_gpu};
 use muster_dialect::{cpus_per_node, hostlist};
@@ -288,7 +289,8 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
         job_id: row.job_id,
         sluid: row.sluid,
         feature_level: cluster.meta().feature_level,
-        freezes: cluster.freezes_steps(),
+        // A cluster without leases gets witnesses when it grows, and these must not kill its older jobs.
+        freezes: cluster.freezes_steps() || cluster.proof_of_death() == Proof::Certain,
         cpu_bind: cpu_bind(cluster, attempt, &partition).to_string(),
         whole_nodes: attempt.allocation.as_ref().is_some_and(|it| it.whole_nodes),
         whole_leaves: attempt.allocation.as_ref().is_some_and(|it| it.exclusive_topology.is_some()),

@@ -38,7 +38,8 @@ const SETTINGS: [FenceKey; 10] = [
         "Whether time proves that the jobs of a lost node have ended. `certain`: never. `witness` and `lease`: when its \
          lease has ended. `timeout`: after `SlurmdTimeout`, which is unsafe. The default is `witness` with six nodes or \
          more and a `SlurmdTimeout`, and otherwise `certain`. That holds with fence agents too, but with agents a \
-         `WatchdogDevice` or too short a `LeaseSec` makes the default `certain`."),
+         `WatchdogDevice` or too short a `LeaseSec` makes the default `certain`. Without this key, only \
+         nodes with cgroups keep a lease."),
     key("LeaseSec", Count(TIME_S_MAX), "",
         "Seconds for which a node keeps its jobs without a renewal: at least four heartbeats. A heartbeat is 5 s, or a \
          sixth of `SlurmdTimeout` if that is less. `lease` needs this key. With `witness`, the default is \

@@ -97,7 +97,14 @@ impl Agent {
     /// Whether this node has neither a lease nor work, and has not been told yet which lease to keep.
     #[must_use]
     pub fn takes_any_lease(&self) -> bool {
-        self.kept_ms() == 0 && self.lease.wanted_ms.is_none() && self.attempts.is_empty()
+        self.accepts_leases() && self.kept_ms() == 0 && self.lease.wanted_ms.is_none() && self.attempts.is_empty()
+    }
+
+    /// Whether this node keeps the lease that a leader asks for. Without a freezer its end kills the jobs, and only the
+    /// site may choose that. The cluster relies on no lease that a node has not reported, so it needs no notice.
+    #[must_use]
+    pub fn accepts_leases(&self) -> bool {
+        self.options.has_freezer || self.options.names_proof
     }
 
     /// Whether a new step gets a supervisor that ends it with the lease.

@@ -5,7 +5,8 @@ use muster_proto::wire::{self, order, report};
 
 use super::*;
 
-const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 30, prolog: false, epilog: false, has_freezer: false };
+const OPTIONS: AgentOptions =
+    AgentOptions { kill_wait_s: 30, prolog: false, epilog: false, has_freezer: false, names_proof: true };
 const LEASE_MS: u64 = 20_000;
 const KEY: AttemptKey = AttemptKey { sluid: 100, attempt: 1 };
 const BATCH: u32 = 0xffff_fffb;
@@ -264,6 +265,15 @@ fn a_restarted_daemon_goes_on_with_the_lease_that_was_written_down() {
     let mut unknown = again(vec![FoundStep { step: STEP, found: SupervisorState::Lost }]);
     assert_eq!(unknown.resume_lease(0, 15_000), [], "nothing is begun, and supervisors know their end");
     assert!(!launches(&unknown.on(prepare(), 15_000)));
+}
+
+#[test]
+fn by_default_only_a_node_with_a_freezer_offers_to_take_a_lease() {
+    for (has_freezer, names_proof, takes) in [(false, false, false), (true, false, true), (false, true, true)] {
+        let options = AgentOptions { has_freezer, names_proof, ..OPTIONS };
+        let (agent, _) = Agent::restore(options, "boot", vec![], vec![], 0);
+        assert_eq!((agent.accepts_leases(), agent.takes_any_lease()), (takes, takes), "{options:?}");
+    }
 }
 
 #[test]

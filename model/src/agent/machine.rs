@@ -28,6 +28,8 @@ pub struct AgentOptions {
     pub epilog: bool,
     /// Whether steps run in cgroups, which can be frozen.
     pub has_freezer: bool,
+    /// Whether the site has set `ProofOfDeath`. Otherwise only a node with a freezer keeps a lease.
+    pub names_proof: bool,
 }
 
 /// The node's agent: see the module.

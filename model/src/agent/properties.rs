@@ -8,7 +8,8 @@ use proptest::prelude::*;
 
 use super::*;
 
-const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 2, prolog: true, epilog: true, has_freezer: false };
+const OPTIONS: AgentOptions =
+    AgentOptions { kill_wait_s: 2, prolog: true, epilog: true, has_freezer: false, names_proof: true };
 
 #[derive(Debug, Clone)]
 enum Event {

@@ -5,7 +5,8 @@ use muster_proto::wire::{self, order, report};
 
 use super::*;
 
-const OPTIONS: AgentOptions = AgentOptions { kill_wait_s: 30, prolog: true, epilog: true, has_freezer: false };
+const OPTIONS: AgentOptions =
+    AgentOptions { kill_wait_s: 30, prolog: true, epilog: true, has_freezer: false, names_proof: true };
 const KEY: AttemptKey = AttemptKey { sluid: 100, attempt: 1 };
 const BATCH: u32 = 0xffff_fffb;
 const STEP: StepKey = StepKey { attempt: KEY, step: BATCH };

@@ -209,6 +209,7 @@ impl Configuration {
             prolog: has_plugins || has_namespaces || !config.scripts.prolog.is_empty(),
             epilog: has_plugins || has_namespaces || !config.scripts.epilog.is_empty(),
             has_freezer: config.uses_cgroups(),
+            names_proof: config.fence.names_proof,
         }
     }
 

@@ -98,6 +98,26 @@ async fn jobs_run_while_the_lease_is_renewed_and_end_with_it() {
     node.stop().await;
 }
 
+#[tokio::test]
+async fn without_a_freezer_a_node_gives_up_a_lease_that_the_site_has_not_set_and_keeps_its_job() {
+    let mut place = Place::new();
+    let (leader, node) = leased(&place).await;
+    node.stop().await;
+    place.names_proof = false;
+    let node = place.start(&leader).await;
+    until("no lease is on record", || leader.lease.recorded_ms.load(Ordering::SeqCst) == 0).await;
+    until("the lease has no end", || renewed_until(&place) == u64::MAX).await;
+    node.stop().await;
+    tokio::time::sleep(Duration::from_millis(LEASE_MS + 500)).await;
+    assert!(lives(&place, "pid") && exit_record(&place).is_none());
+
+    let node = place.start(&leader).await;
+    send(Signal::SIGKILL, &supervisor(&place));
+    until("the script has ended", || !lives(&place, "pid") && !lives(&place, "child")).await;
+    assert_eq!(leader.lease.recorded_ms.load(Ordering::SeqCst), 0);
+    node.stop().await;
+}
+
 fn parent(pid: &str) -> String {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
     stat.rsplit_once(") ").unwrap().1.split(' ').nth(1).unwrap().to_owned()

@@ -239,7 +239,7 @@ fn settings(config: &Config, platform: &Platform, number: usize) -> Settings {
         hardware,
         boot_ms: (platform.wall_ms)(),
         version: env!("CARGO_PKG_VERSION").into(),
-        agent: AgentOptions { kill_wait_s: 30, prolog: false, epilog: false, has_freezer: false },
+        agent: AgentOptions { kill_wait_s: 30, prolog: false, epilog: false, has_freezer: false, names_proof: true },
         admins: vec![0],
         // 0: their slurm.conf is not compared with that of the controllers.
         config_follower: None,

@@ -7,11 +7,14 @@ use super::advice::Advice;
 use super::findings::{Check, Findings, Level};
 
 pub(super) fn check(findings: &mut Findings, list: &FenceList) {
-    if list.proof.is_empty() && !list.configured {
+    // By default, nodes without a freezer keep no lease.
+    let is_unused = list.proof == Proof::Witness.shown() && list.leased.is_empty() && !list.unleased.is_empty();
+    let proof = if is_unused { "" } else { list.proof.as_str() };
+    if proof.is_empty() && !list.configured {
         let what = "jobs of a dead node wait until it returns, or until you run \"muster node confirm-dead\"";
         return findings.warn_of_choice(Check::Fencing, "cluster", what, Advice::CHOOSE_PROOF);
     }
-    let (level, what, advice) = match list.proof.as_str() {
+    let (level, what, advice) = match proof {
         "" => (Level::Ok, "a job runs again only after proof that its node is off", Advice::NONE),
         proof if proof == Proof::Timeout.shown() => {
             (Level::Warning, "a job runs twice if its node is only cut off", Advice::CHOOSE_OTHER_PROOF)
@@ -54,6 +57,14 @@ mod tests {
         let proof = Proof::Witness.shown().to_owned();
         check(&mut findings, &FenceList { proof, configured: true, fences_all: true, ..FenceList::default() });
         assert!(findings.as_text().ends_with("is not fenced in time\nfailed: 0, warnings: 0\n"));
+    }
+
+    #[test]
+    fn witnesses_are_no_proof_if_no_node_keeps_a_lease() {
+        let mut findings = Findings::new(30);
+        let proof = Proof::Witness.shown().to_owned();
+        check(&mut findings, &FenceList { proof, unleased: "n[1-6]".to_owned(), ..FenceList::default() });
+        assert!(findings.as_text().starts_with("warning  fencing       cluster: jobs of a dead node wait"));
     }
 
     #[test]

@@ -55,6 +55,7 @@ impl AgentLoop {
     /// Another lease has to be stored before the next heartbeat. So the node keeps its lease while its spool hangs. That is
     /// safe, because the leader waits for the longer of the lease on record and the one that it wants.
     fn lease_to_take_ms(&self, wanted_ms: u64) -> u64 {
+        let wanted_ms = if self.agent().accepts_leases() { wanted_ms } else { 0 };
         let present_ms = self.agent().lease_wanted_ms();
         if wanted_ms != present_ms && self.steps.is_spool_hanging() { present_ms } else { wanted_ms }
     }

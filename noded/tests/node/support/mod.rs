@@ -250,13 +250,15 @@ pub struct Place {
     pub hooks: Hooks,
     pub resume_wait_ms: u64,
     pub attach_wait_ms: u64,
+    /// Whether the site has set `ProofOfDeath`. The node has no freezer.
+    pub names_proof: bool,
 }
 
 impl Place {
     pub fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
         std::fs::create_dir(dir.path().join("work")).unwrap();
-        Self { dir, hooks: Hooks::default(), resume_wait_ms: 30_000, attach_wait_ms: 60_000 }
+        Self { dir, hooks: Hooks::default(), resume_wait_ms: 30_000, attach_wait_ms: 60_000, names_proof: true }
     }
 
     pub fn spool(&self) -> PathBuf {
@@ -290,6 +292,7 @@ impl Place {
                 prolog: true,
                 epilog: !self.hooks.epilog.is_empty(),
                 has_freezer: false,
+                names_proof: self.names_proof,
             },
             config_store: Arc::new(FileJournal::open(&spool.config()).unwrap()),
             admins: vec![0],
