@@ -1,8 +1,11 @@
-//! No core of a node is used by two jobs at the same time. Stopped processes use none.
+//! No core of a node is used by two jobs at the same time, and no more jobs have processes than there are licenses for
+//! them. Stopped processes use no core, and keep their license.
 //!
 //! A suspended job is continued so that it can end. So where jobs are suspended, the time after SIGTERM does not count.
 
-use crate::oracle::{Run, Seen};
+use std::collections::BTreeSet;
+
+use crate::oracle::{LICENSES, Run, Seen};
 
 pub(super) fn check(seen: &Seen) -> Vec<String> {
     let mut found = Vec::new();
@@ -19,7 +22,18 @@ pub(super) fn check(seen: &Seen) -> Vec<String> {
             }
         }
     }
+    found.extend(too_many_licenses(seen));
     found
+}
+
+fn too_many_licenses(seen: &Seen) -> Option<String> {
+    let licensed: Vec<&Run> = seen.runs.iter().filter(|run| seen.licensed.contains(&run.sluid)).collect();
+    licensed.iter().find_map(|new| {
+        let at_ms = new.began_ms;
+        let lives = |run: &&&Run| (run.began_ms..run.frozen_ms.or(run.over_ms).unwrap_or(u64::MAX)).contains(&at_ms);
+        let users: BTreeSet<u64> = licensed.iter().filter(lives).map(|run| run.sluid).collect();
+        (users.len() > LICENSES).then(|| format!("at {at_ms} ms the jobs {users:?} use {LICENSES} licenses"))
+    })
 }
 
 pub(super) fn run_together(one: &Run, other: &Run, suspends: bool) -> bool {
@@ -49,6 +63,16 @@ mod tests {
         assert_eq!(check(&together).len(), 1);
         let apart = Seen { runs: vec![run(1, 1, "n1", 0, Some(5)), run(2, 1, "n1", 5, None)], ..Seen::default() };
         assert!(check(&apart).is_empty());
+    }
+
+    #[test]
+    fn a_license_is_in_use_until_the_processes_are_gone() {
+        let seen = |over_ms| {
+            let cancelled = Run { told_to_end_ms: Some(3), ..run(1, 1, "n1", 0, Some(over_ms)) };
+            let runs = vec![cancelled, run(2, 1, "n2", 0, None), run(3, 1, "n3", 5, None), run(4, 1, "n4", 0, None)];
+            Seen { runs, licensed: [1, 2, 3].into(), ..Seen::default() }
+        };
+        assert_eq!([5, 6].map(|over_ms| check(&seen(over_ms)).len()), [0, 1]);
     }
 
     #[test]

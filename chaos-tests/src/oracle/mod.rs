@@ -21,6 +21,8 @@ pub use registers::{Value, Write, Written, comment_of, drain_of, hold_of, may_be
 pub const IDLE_WATTS: u32 = 100;
 /// What each busy core adds.
 pub const CORE_WATTS: u32 = 10;
+/// So many jobs may use the one kind of license at a time.
+pub const LICENSES: usize = 2;
 
 /// The answer to a submit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -142,6 +144,8 @@ pub struct Seen {
     pub values: Vec<Value>,
     /// Jobs that their users may end.
     pub endable: BTreeSet<u64>,
+    /// Jobs that have asked for one license.
+    pub licensed: BTreeSet<u64>,
     /// The nodes and the watts of each power budget.
     pub budgets: Vec<(Vec<String>, u32)>,
     /// Time limit of each committed attempt, by sluid and number.

@@ -5,6 +5,7 @@ use super::changes::Changes;
 use super::links::LinkFaults;
 use super::stories::Story;
 use super::training::{self, Training};
+use crate::oracle::LICENSES;
 use crate::oracle::racks::rack_of;
 use crate::oracle::site::{EPILOG, FEED, PROLOG, RESUME, SUSPEND};
 use muster_channel::Names;
@@ -195,6 +196,11 @@ impl Shape {
         self.changes || self.story.is_some_and(|story| story.upgrades)
     }
 
+    /// Whether some jobs ask for a license. At the older level of an upgrade, a license is free before its processes are gone.
+    pub(crate) fn has_licenses(&self) -> bool {
+        self.story.is_none() && !self.upgrades()
+    }
+
     /// Names of the controllers: c1, c2 …
     pub(crate) fn controllers(&self) -> Vec<String> {
         (1..=self.replicas).map(|number| format!("c{number}")).collect()
@@ -292,6 +298,7 @@ impl Shape {
         );
         let text = if self.gangs { format!("{GANGS}{text}") } else { text };
         let text = if self.dynamic { format!("{text}MaxNodeCount={}\n", self.nodes) } else { text };
+        let text = if self.has_licenses() { format!("{text}Licenses=solver:{LICENSES}\n") } else { text };
         let text = if self.accounts { text + ACCOUNTING } else { text };
         let text = if self.site { text + &self.site_conf() } else { text };
         let text = if self.training.is_some() { text + training::CONF } else { text };

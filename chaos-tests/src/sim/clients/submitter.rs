@@ -30,6 +30,10 @@ pub(super) async fn run(world: World, at: usize) {
         let story = wishes::story(&mut dice);
         let job = format!("{name}-{number}");
         let mut spec = wishes::spec(&mut dice, story, job.clone(), uid, before);
+        let is_licensed = world.shape.has_licenses() && story.takes_license(number);
+        if is_licensed {
+            spec.request.licenses = "solver".to_owned();
+        }
         if world.shape.accounts {
             accounts::choose_qos(&mut dice, &mut spec);
         }
@@ -49,6 +53,9 @@ pub(super) async fn run(world: World, at: usize) {
         if let Told::Accepted { job_id, sluid } = submit(&world, &client, &job, asked).await {
             if story.ends_jobs() {
                 world.oracle.seen().endable.insert(sluid);
+            }
+            if is_licensed {
+                world.oracle.seen().licensed.insert(sluid);
             }
             before = Some(job_id);
             stories.spawn(actions::see_through(world.clone(), client.clone(), story, job_id, sluid, after));

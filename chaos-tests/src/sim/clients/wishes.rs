@@ -61,6 +61,11 @@ impl Story {
     pub(super) fn ends_jobs(self) -> bool {
         matches!(self, Story::Cancelled | Story::Requeued | Story::Allocation)
     }
+
+    /// Whether the user's job with this number asks for a license: those that are ended early do, and some that wait for them.
+    pub(super) fn takes_license(self, number: usize) -> bool {
+        matches!(self, Story::Cancelled | Story::Requeued) || (self == Story::Plain && number.is_multiple_of(3))
+    }
 }
 
 /// A batch job that begins later.
