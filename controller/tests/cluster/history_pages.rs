@@ -77,7 +77,7 @@ async fn whole(client: &Client, question: ListHistory) -> Vec<Job> {
 
 /// What `sacct` has to list, from all runs in one answer. Only the runs that match hide each other.
 async fn expected_listing(client: &Client, query: &RunQuery) -> Vec<(String, u32)> {
-    let mut runs = whole(client, ListHistory { conditions: None, ..query.question() }).await;
+    let mut runs = whole(client, ListHistory { duplicates: true, conditions: None, ..query.question() }).await;
     runs.retain(|job| query.takes(job));
     runs.sort_by_key(|job| (job.row.sluid, job.row.restarts));
     if !query.duplicates {
@@ -94,7 +94,7 @@ async fn expected_listing(client: &Client, query: &RunQuery) -> Vec<(String, u32
 
 /// `sacct` of 0.6.0 drops only the earlier runs that a page names.
 async fn listing_of_0_6_0(client: &Client, query: &RunQuery) -> Vec<(String, u32)> {
-    let mut next = Some(first_page(ListHistory { duplicates: query.duplicates, max_rows: 7, ..query.question() }));
+    let mut next = Some(first_page(ListHistory { by_size: false, max_rows: 7, ..query.question() }));
     let (mut runs, mut later_runs) = (Vec::new(), Vec::new());
     while let Some(question) = next {
         let list = JobList::decode(page(client, &question).await).unwrap();

@@ -87,8 +87,7 @@ impl RunQuery {
             states: Vec::new(),
             names: self.names.clone(),
             max_rows: 0,
-            // `RunList` drops the earlier runs.
-            duplicates: true,
+            duplicates: self.duplicates,
             by_size: true,
             only_eligible: self.jobs.is_empty() && self.filter.states.is_empty(),
             packed: false,
