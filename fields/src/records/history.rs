@@ -174,7 +174,8 @@ impl Job {
                 attempt.start_ms = attempt.placed_ms.max(self.row.end_ms);
             }
             cut(&mut attempt.start_ms, &mut self.row.end_ms);
-            let time_ms = attempt.start_ms..if attempt.end_ms == 0 { end_ms } else { attempt.end_ms.min(end_ms) };
+            let ends_ms = [attempt.end_ms, self.row.end_ms].into_iter().filter(|ms| *ms != 0);
+            let time_ms = attempt.start_ms..ends_ms.fold(end_ms, u64::min);
             self.info.run_ms = if has_run { attempt.running_s(time_ms.clone()) * 1_000 } else { 0 };
             for step in self.info.steps.iter_mut().filter_map(|info| info.step.as_mut()?.progress.as_mut()) {
                 let whole_ms = (step.start_ms, step.end_ms);
