@@ -47,6 +47,13 @@ expect_match "1 plain.conf not all users can read this file.*" "$RC $(rows 'NOT 
 [[ $(rows 'NOT ENFORCED') != *job_submit.lua* ]] || wrong "a script of the controllers counts as published"
 chmod 644 site/plain.conf
 
+# The copy for "muster init" hides the secrets that only a folder has hidden.
+mkdir -m 700 closed
+printf '%s\n' ClusterName=other 'SlurmctldHost=x(127.0.0.1)' SlurmctldPort=7999 NodeName=m1 >closed/slurm.conf
+echo 'NodeName=m1 Agent=/bin/true Parameters="community=hush"' >closed/fence.conf
+must env -u SLURM_CONF "MUSTER_HOME=$PWD/copy" muster adopt closed
+expect "600 644" "$(stat -c %a copy/conf/{fence,slurm}.conf | xargs)" "the modes of the copy"
+
 # A site without slurmdbd keeps its next job id, also in a cluster without accounting.
 mkdir old
 printf '%s\n' 'ClusterName = old' 'NEXT_JOB_ID = 700' 'AccountingStorageType = (null)' >old/config

@@ -191,14 +191,13 @@ fn adopt(root: &str, accepted: &[Verdict]) -> Result<(), String> {
     Ok(())
 }
 
-/// The copy has all files, because the cluster is founded from it. The private ones of the controllers stay private.
+/// The copy has all files, because the cluster is founded from it. Users cannot read those of the controllers.
 fn store_copy(site: &Site, home: &Home) -> io::Result<()> {
     let texts = site.files.iter().map(|(path, text)| (&path[..], &text[..]));
     let copies = conf::relocate(texts, &site.config.cluster_name);
     let (mut public, mut private) = (Vec::new(), Vec::new());
     for ((path, _), copy) in site.files.iter().zip(copies) {
-        let is_private = private_files::is_private(path.as_ref(), site.files[0].0.as_ref());
-        if is_private && private_files::is_for_controllers(path, &site.files) {
+        if private_files::is_for_controllers(path, &site.files) {
             private.push(copy);
         } else {
             public.push(copy);

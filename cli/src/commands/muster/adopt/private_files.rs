@@ -37,7 +37,7 @@ pub(super) fn is_for_controllers(path: &str, files: &[(String, String)]) -> bool
 }
 
 /// The folders above slurm.conf do not count, because an operator may keep a copy of the files in a home folder.
-pub(super) fn is_private(path: &Path, root: &Path) -> bool {
+fn is_private(path: &Path, root: &Path) -> bool {
     let (Ok(path), Ok(root)) = (path.canonicalize(), root.canonicalize()) else { return false };
     let lacks = |path: &Path, bit: u32| fs::metadata(path).is_ok_and(|found| found.mode() & bit == 0);
     let mut own_folders = path.ancestors().skip(1).take_while(|folder| !root.starts_with(folder));
