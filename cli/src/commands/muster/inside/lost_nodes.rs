@@ -12,9 +12,12 @@
 //! to it. Both sides count only the time in which they run.
 
 use std::collections::BTreeSet;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
+use std::thread;
 use std::time::Duration;
 
 use muster_dialect::hostlist;
+use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
 use super::super::REPORTER;
@@ -29,7 +32,7 @@ const ASK_EVERY: Duration = Duration::from_secs(15);
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 /// Time for the guards to kill what a starter has left. The task of the outer step is only one of them.
 const KILL_WITHIN: Duration = Duration::from_secs(5);
-/// States that `sinfo` shows for no node that is DOWN. Such a node can also be shown as drained or completing.
+/// How the `StateComplete` of a node begins unless it is DOWN. Flags such as `+drain` follow.
 const UP_STATES: [&str; 3] = ["idle", "mixed", "allocated"];
 
 /// How the coordinator has learnt that a node is gone.
@@ -97,19 +100,45 @@ pub(super) async fn confirm_dead(node: &str, departure: Departure, processes: &m
 
 /// For a starter. Returns when the coordinator may soon take this node for dead.
 pub(super) async fn until_cut_off(node: &str, mut processes: Processes) {
+    let (confirm, confirmations) = mpsc::channel();
+    let (give_up, mut given_up) = oneshot::channel();
+    // The start of a program blocks the starter's thread for as long as the program's file system hangs.
+    thread::spawn(move || {
+        if confirmations_cease(&confirmations, TICK) {
+            _ = give_up.send(());
+            thread::sleep(TICK);
+            // SAFETY: it only ends the process. The guards kill what is left.
+            unsafe { nix::libc::_exit(1) }
+        }
+    });
     loop {
         tokio::select! {
-            () = until_confirmed(node, &mut processes) => {}
-            () = sleep_unsuspended(GIVE_UP_AFTER) => return,
+            () = until_confirmed(node, &mut processes) => {
+                _ = confirm.send(());
+            }
+            _ = &mut given_up => return,
         }
     }
+}
+
+/// Waits for a gap of [`GIVE_UP_AFTER`] between confirmations. Returns false if the starter ends first.
+fn confirmations_cease(confirmations: &Receiver<()>, tick: Duration) -> bool {
+    let mut ticks = 0;
+    while ticks < GIVE_UP_AFTER.as_secs() {
+        match confirmations.recv_timeout(tick) {
+            Ok(()) => ticks = 0,
+            Err(RecvTimeoutError::Timeout) => ticks += 1,
+            Err(RecvTimeoutError::Disconnected) => return false,
+        }
+    }
+    true
 }
 
 /// The outer system is asked only while the private cluster does not confirm the node.
 async fn until_confirmed(node: &str, processes: &mut Processes) {
     loop {
         sleep(ASK_EVERY).await;
-        let state = timeout(ANSWER_WITHIN, processes.run(&["sinfo", "-hN", "-n", node, "-o", "%T"])).await;
+        let state = timeout(ANSWER_WITHIN, processes.run(&["sinfo", "-hN", "-n", node, "-O", "StateComplete"])).await;
         let is_up = matches!(state, Ok(Ok(state)) if UP_STATES.iter().any(|up| state.starts_with(up)));
         if is_up || timeout(ANSWER_WITHIN, OuterJob::has_node(node)).await == Ok(true) {
             return;
@@ -126,6 +155,15 @@ async fn sleep_unsuspended(time: Duration) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_starter_gives_up_only_while_it_runs_without_confirmations() {
+        let (confirm, confirmations) = mpsc::channel();
+        confirm.send(()).unwrap();
+        assert!(confirmations_cease(&confirmations, Duration::ZERO));
+        drop(confirm);
+        assert!(!confirmations_cease(&confirmations, Duration::ZERO));
+    }
 
     #[test]
     fn only_an_exit_that_srun_has_seen_is_the_end_of_a_step() {
