@@ -11,7 +11,7 @@ use muster_dialect::hostlist;
 use muster_dialect::mpi::MpiType;
 use muster_fields::accounts::Directory;
 use muster_proto::durable::{NodeRow, power};
-use muster_proto::wire::{ListAccounting, ListJobs, NodeInfo, ReplicaList, reply, request};
+use muster_proto::wire::{ListAccounting, ListJobs, NodeInfo, Ping, ReplicaList, reply, request};
 
 use super::access::listed;
 use crate::connect::{Reach, Refusal, unexpected};
@@ -41,7 +41,9 @@ impl ChangedDefaults {
             changed.add_missing_scripts(config);
         }
         changed.add_settings(config, Home::of_host().has_token_key_of(&config.cluster_name));
-        changed.add_nodes(config, &reach.client.nodes().await?.nodes);
+        let pong = reach.client.call(request::Body::Ping(Ping {})).await;
+        let freezes = matches!(pong, Ok(reply::Body::Pong(pong)) if pong.leases.is_some_and(|terms| terms.freezes));
+        changed.add_nodes(config, freezes, &reach.client.nodes().await?.nodes);
         if config.accounting_storage == AccountingStorage::Slurmdbd && !config.accounting_enforce.associations {
             changed.effects.extend(foreign_accounts(reach).await?);
         }
@@ -89,7 +91,8 @@ impl ChangedDefaults {
         }
     }
 
-    fn add_nodes(&mut self, config: &Config, nodes: &[NodeInfo]) {
+    /// `freezes`: the nodes have cgroups, by a setting or by the defaults with which the cluster was founded.
+    fn add_nodes(&mut self, config: &Config, freezes: bool, nodes: &[NodeInfo]) {
         let mut name_nodes = |sentence: &str, is_concerned: &dyn Fn(&NodeInfo, &NodeRow) -> bool| {
             let rows = nodes.iter().filter_map(|info| info.row.as_ref().filter(|row| is_concerned(info, row)));
             let names: Vec<&str> = rows.map(|row| row.name.as_str()).collect();
@@ -97,7 +100,7 @@ impl ChangedDefaults {
                 self.effects.push(format!("{sentence}: {}", hostlist::fold_sorted(&names)));
             }
         };
-        if !config.fence.names_proof && !config.uses_cgroups() {
+        if !config.fence.names_proof && !freezes {
             name_nodes(
                 "Without cgroups, these nodes will keep no lease, so the jobs of a dead one wait for \"muster node \
                  confirm-dead\". ProofOfDeath=witness keeps the leases",
@@ -178,7 +181,11 @@ mod tests {
         let (config, mut changed) = (config(lines), ChangedDefaults::default());
         changed.add_missing_scripts(&config);
         changed.add_settings(&config, false);
-        changed.add_nodes(&config, &[node("n1", 1, 300_000), node("n2", 1, 0), node("n3", 0, 0)]);
+        changed.add_nodes(
+            &config,
+            config.uses_cgroups(),
+            &[node("n1", 1, 300_000), node("n2", 1, 0), node("n3", 0, 0)],
+        );
         changed
     }
 
@@ -211,7 +218,7 @@ mod tests {
     fn nodes_without_the_library_of_mpi_are_named() {
         let troubles = vec![Trouble { subject: "MpiDefault".to_owned(), ..Trouble::default() }];
         let mut changed = ChangedDefaults::default();
-        changed.add_nodes(&config(""), &[NodeInfo { troubles, ..node("n1", 1, 0) }, node("n2", 1, 0)]);
+        changed.add_nodes(&config(""), false, &[NodeInfo { troubles, ..node("n1", 1, 0) }, node("n2", 1, 0)]);
         assert!(changed.effects.concat().ends_with("the library of MpiDefault: n1"), "{changed:?}");
     }
 }

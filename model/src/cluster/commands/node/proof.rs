@@ -110,8 +110,8 @@ impl Cluster {
     /// The numbers of these nodes.
     pub fn leases(&self) -> Leases {
         let (keep, do_not) = self.lease_keepers();
-        // By default only a node with a freezer keeps one, and only the configuration can say that each node has that.
-        let is_expected = self.config().is_some_and(|it| it.conf.fence.names_proof || it.conf.uses_cgroups());
+        // By default only a node with a freezer keeps one.
+        let is_expected = self.has_freezers() || self.config().is_some_and(|it| it.conf.fence.names_proof);
         Leases { kept: keep.len(), missing: if is_expected { do_not.len() } else { 0 } }
     }
 
