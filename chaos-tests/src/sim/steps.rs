@@ -188,7 +188,7 @@ impl Steps for SimSteps {
     }
 
     fn prolog(&self, attempt: AttemptKey, _: PrepareAttempt) {
-        self.later_tell(Input::PrologEnded { attempt, failure: self.machine.prolog_failure() });
+        self.later_tell(Input::PrologEnded { attempt, failure: self.machine.prolog_failure(), epilog_failure: None });
     }
 
     fn epilog(&self, attempt: AttemptKey, _: PrepareAttempt) {

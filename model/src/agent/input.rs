@@ -34,6 +34,8 @@ pub enum Input {
         attempt: AttemptKey,
         /// Error text; `None`: it succeeded.
         failure: Option<String>,
+        /// Error text of the epilog that has followed a failed prolog.
+        epilog_failure: Option<String>,
     },
     /// The supervisor runs and the tasks were started.
     StepStarted {

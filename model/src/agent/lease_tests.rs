@@ -195,7 +195,7 @@ fn a_hold_whose_prolog_runs_as_the_lease_ends_launches_nothing() {
     let mut agent = leased();
     agent.set_options(AgentOptions { prolog: true, ..OPTIONS });
     agent.on(prepare(), 20_000);
-    let told = agent.on(Input::PrologEnded { attempt: KEY, failure: None }, 21_000);
+    let told = agent.on(Input::PrologEnded { attempt: KEY, failure: None, epilog_failure: None }, 21_000);
     assert!(!launches(&told), "{told:?}");
     assert!(told.iter().any(|action| matches!(action, Action::RunEpilog { .. })), "{told:?}");
 }

@@ -87,7 +87,9 @@ impl Agent {
             Input::HeartbeatAcked(ack) => self.on_heartbeat_acked(&ack, now_ms, &mut out),
             Input::Vouched { asked_ms, witness } => self.on_vouched(asked_ms, witness, now_ms, &mut out),
             Input::BootOver => self.end_all_at_once(now_ms, &mut out),
-            Input::PrologEnded { attempt, failure } => self.on_prolog_ended(attempt, failure, now_ms, &mut out),
+            Input::PrologEnded { attempt, failure, epilog_failure } => {
+                self.on_prolog_ended(attempt, failure, epilog_failure, now_ms, &mut out);
+            }
             Input::StepStarted { step } => self.on_step_started(step, &mut out),
             Input::StepExited { step, exit } => self.on_step_exited(step, exit, now_ms, &mut out),
             Input::ThawFailed { step } => self.on_thaw_failed(step, now_ms, &mut out),

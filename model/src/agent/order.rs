@@ -124,7 +124,7 @@ impl Agent {
         };
         self.attempts.insert(key, row);
         if !self.options.prolog {
-            self.on_prolog_ended(key, None, now, out);
+            self.on_prolog_ended(key, None, None, now, out);
             return Ok(());
         }
         out.push(self.journal_attempt(key));
@@ -267,7 +267,7 @@ impl Agent {
         let phase = Phase::Refused as i32;
         let row = AttemptRow { sluid: key.sluid, attempt: key.attempt, phase, ..AttemptRow::default() };
         self.attempts.insert(key, row);
-        let report = self.refused(key, "ended before it was held", false);
+        let report = self.refused(key, "ended before it was held", false, None);
         let report = self.add_report(key, report);
         out.push(self.journal_attempt(key));
         out.push(report);

@@ -16,6 +16,7 @@ impl Agent {
         &mut self,
         key: AttemptKey,
         failure: Option<String>,
+        epilog_failure: Option<String>,
         now: u64,
         out: &mut Vec<Action>,
     ) {
@@ -30,7 +31,7 @@ impl Agent {
         }
         if let Some(why) = failure {
             row.set_phase(Phase::Refused);
-            let report = self.refused(key, &why, why != PROLOG_LACKS_MEMORY);
+            let report = self.refused(key, &why, why != PROLOG_LACKS_MEMORY, epilog_failure);
             let report = self.add_report(key, report);
             out.push(self.journal_attempt(key));
             return out.push(report);

@@ -151,7 +151,7 @@ impl Host {
         }
         let failure = (!ok).then(|| "broken".to_owned());
         let input = match self.asked.remove(n) {
-            Action::RunProlog { attempt, .. } => Input::PrologEnded { attempt, failure },
+            Action::RunProlog { attempt, .. } => Input::PrologEnded { attempt, failure, epilog_failure: None },
             Action::RunEpilog { attempt, .. } => Input::EpilogEnded { attempt, failure },
             Action::VerifyEmpty { attempt } => Input::ContainmentEmpty { attempt },
             Action::Kill { step } if ok => {

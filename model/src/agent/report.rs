@@ -108,17 +108,33 @@ impl Agent {
         Body::Prepared(RecordPrepared { sluid: key.sluid, attempt: key.attempt, node, epoch, launched, age_ms: 0 })
     }
 
-    pub(super) fn refused(&self, key: AttemptKey, why: &str, prolog_failed: bool) -> Body {
+    pub(super) fn refused(
+        &self,
+        key: AttemptKey,
+        why: &str,
+        prolog_failed: bool,
+        epilog_failure: Option<String>,
+    ) -> Body {
         let (node, epoch) = self.here();
         let (sluid, attempt, why) = (key.sluid, key.attempt, why.to_owned());
-        Body::Refused(RecordRefused { sluid, attempt, node, epoch, why, tombstone: true, prolog_failed })
+        let epilog_failure = epilog_failure.unwrap_or_default();
+        Body::Refused(RecordRefused {
+            sluid,
+            attempt,
+            node,
+            epoch,
+            why,
+            tombstone: true,
+            prolog_failed,
+            epilog_failure,
+        })
     }
 
     /// A refusal of an attempt that was prepared. Its release is reported later, as usual.
     pub(super) fn not_launched(&self, key: AttemptKey, why: &str) -> Body {
         let (node, epoch) = self.here();
         let (sluid, attempt, why) = (key.sluid, key.attempt, why.to_owned());
-        Body::Refused(RecordRefused { sluid, attempt, node, epoch, why, tombstone: false, prolog_failed: false })
+        Body::Refused(RecordRefused { sluid, attempt, node, epoch, why, ..RecordRefused::default() })
     }
 
     pub(super) fn step_started(&self, step: StepKey) -> Body {

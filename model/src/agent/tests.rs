@@ -55,7 +55,7 @@ fn end() -> order::Body {
 }
 
 fn prolog_ended(failure: Option<&str>) -> Input {
-    Input::PrologEnded { attempt: KEY, failure: failure.map(str::to_owned) }
+    Input::PrologEnded { attempt: KEY, failure: failure.map(str::to_owned), epilog_failure: None }
 }
 
 fn running(limit: u32) -> Agent {

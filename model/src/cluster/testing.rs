@@ -293,6 +293,7 @@ impl Scene {
             why,
             tombstone: true,
             prolog_failed,
+            ..RecordRefused::default()
         }))
     }
 

@@ -180,6 +180,19 @@ async fn a_failed_prolog_refuses_the_attempt() {
 }
 
 #[tokio::test]
+async fn the_refusal_says_that_the_epilog_has_failed_too() {
+    let mut place = Place::new();
+    place.hooks.prolog.push(program(&place.dir.path().join("prolog"), "#!/bin/sh\nexit 1\n"));
+    place.hooks.epilog.push(program(&place.dir.path().join("epilog"), "#!/bin/sh\nexit 1\n"));
+    let mut leader = Leader::start().await;
+    let node = place.start(&leader).await;
+    leader.order(100, 1, prepare(&place.work())).await;
+    let report::Body::Refused(refused) = leader.report().await else { panic!("not refused") };
+    assert_eq!((&refused.why[..], &refused.epilog_failure[..]), ("Prolog error", "Epilog error"));
+    node.stop().await;
+}
+
+#[tokio::test]
 async fn a_hanging_prolog_is_killed_after_its_timeout() {
     let mut place = Place::new();
     place.hooks.prolog.push(program(&place.dir.path().join("prolog"), "#!/bin/sh\nsleep 1000\n"));

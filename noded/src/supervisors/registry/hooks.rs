@@ -33,21 +33,21 @@ impl Supervisors {
                 context.check_gpus().await;
             }
             let ran = site.run(hook, &prepare, job_groups(&context, hook, attempt, &prepare)).await;
-            let has_prolog_failed = hook == Hook::Prolog && ran.is_err();
+            let mut epilog_failure = None;
+            if hook == Hook::Prolog && ran.is_err() {
+                // It takes back what the prolog has set up. The refusal frees the node, so it has to wait for the result.
+                epilog_failure = site.run(Hook::Epilog, &prepare, None).await.err();
+            }
             let failure = match ran {
                 Ok(()) if hook == Hook::Prolog => namespace.create().await.err(),
                 ran => ran.err(),
             };
             context
                 .report(match hook {
-                    Hook::Prolog => Input::PrologEnded { attempt, failure },
+                    Hook::Prolog => Input::PrologEnded { attempt, failure, epilog_failure },
                     Hook::Epilog => Input::EpilogEnded { attempt, failure },
                 })
                 .await;
-            if has_prolog_failed {
-                // It takes back what the prolog has set up. The job is refused already, so the result changes nothing.
-                let _ = site.run(Hook::Epilog, &prepare, None).await;
-            }
         });
     }
 }

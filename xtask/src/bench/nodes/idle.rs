@@ -89,7 +89,7 @@ impl Steps for QuickSteps {
     fn end(&self, _: StepKey, _: Ending) {}
     fn kill(&self, _: StepKey) {}
     fn prolog(&self, attempt: AttemptKey, _: wire::PrepareAttempt) {
-        self.tell(vec![Input::PrologEnded { attempt, failure: None }]);
+        self.tell(vec![Input::PrologEnded { attempt, failure: None, epilog_failure: None }]);
     }
     fn epilog(&self, attempt: AttemptKey, _: wire::PrepareAttempt) {
         self.tell(vec![Input::EpilogEnded { attempt, failure: None }]);

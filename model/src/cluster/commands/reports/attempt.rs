@@ -125,6 +125,9 @@ impl Cluster {
         let has_failed_before = node.is_some_and(|it| it.last_launch_pause(uid, self.now_ms()).is_some());
         let keeps_failing = self.config().is_some_and(|config| attempt.number > config.conf.max_batch_requeue);
         let may_hold = !report.prolog_failed || !has_failed_before || keeps_failing;
+        if !report.epilog_failure.is_empty() && self.has(Feature::EveryFailedEpilog) {
+            self.drain_after_job(report.node, report.sluid, FaultKind::Epilog, &report.epilog_failure);
+        }
         if report.prolog_failed {
             self.note_fault(report.node, FaultKind::Launch, "Prolog error");
             self.drain_after_job(report.node, report.sluid, FaultKind::Launch, "Prolog error");

@@ -26,6 +26,17 @@ fn fail_prolog(site: &mut Site, spec: JobSpec) -> u64 {
     sluid
 }
 
+#[test]
+fn the_epilog_after_a_failed_prolog_drains_beyond_the_bound() {
+    let mut site = site_at_the_bound();
+    let sluid = site.start(on_n4());
+    let epoch = site.scene.cluster.nodes.get(3).unwrap().row.epoch;
+    let report = RecordRefused { sluid, attempt: 1, node: 3, epoch, tombstone: true, ..RecordRefused::default() };
+    let epilog_failure = "Epilog error".to_owned();
+    site.scene.node(Body::RecordRefused(RecordRefused { prolog_failed: true, epilog_failure, ..report }));
+    assert_eq!(site.drained(), [0, 1, 2, 3]);
+}
+
 fn on_n4() -> JobSpec {
     changed(plain(1), |spec| spec.request.required_nodes = "n4".into())
 }
