@@ -230,12 +230,13 @@ expect_homes_to_serve() {
   expect '2 n1' "$OUT"
 }
 
-# expect_archives_to_load RECORDING: a new cluster lists what was listed before the purge.
+# expect_archives_to_load RECORDING: the cluster lists again what was listed before the purge.
 expect_archives_to_load() {
   local file
   CONTROLLERS=(c1)
-  start_site policy
-  tar -xzf "$FORMATS/$1/stored.tar.gz" || fail "the recording" "exit code $? of tar"
+  unpack "$1"
+  start_controllers
+  expect 2 "$(list_archived | wc -l)" "the lines of the command and of the heading, before the load"
   for file in archive/*; do must sacctmgr archive load file="$file"; done
   expect '' "$(diff "$FORMATS/$1/listings" <(list_archived))" "differences from the recorded listings"
 }

@@ -21,9 +21,9 @@ start_site() {
   make_directory
   add_users
   write_site "$@"
+  grep -qs '^TLSType=' "$SLURM_CONF" "$DIR/etc/$1.conf" || echo TLSType=tls/none >>"$SLURM_CONF"
   if declare -F write_site_files >/dev/null; then write_site_files; fi
   if uses_tls; then make_certificates || exit 1; fi
-  grep -qs '^TLSType=' "$SLURM_CONF" "$DIR/etc/$1.conf" || echo TLSType=tls/none >>"$SLURM_CONF"
   ip link set lo up
   start_munged || exit 1
   copy_empty_rows "$1"

@@ -4,6 +4,8 @@
 # Muster's own: docs/operating/install.md
 export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/scenario.sh"
+# There is no leader to kill until the last steps.
+unset SCENARIO_KILL_LEADER
 make_directory
 add_users
 write_site plain MCSPlugin=mcs/user
