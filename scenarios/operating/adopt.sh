@@ -47,6 +47,13 @@ expect_match "1 plain.conf not all users can read this file.*" "$RC $(rows 'NOT 
 [[ $(rows 'NOT ENFORCED') != *job_submit.lua* ]] || wrong "a script of the controllers counts as published"
 chmod 644 site/plain.conf
 
+# Nor does a later version publish one.
+(umask 077 && echo '# hush' >site/more.conf)
+echo 'Include more.conf' >>site/slurm.conf
+SLURM_CONF=$PWD/site/slurm.conf run scontrol reconfigure
+expect_match "1 .*more.conf: not all users can read this file.*apply --force.*" "$RC $ERR"
+sed -i /more.conf/d site/slurm.conf
+
 # The copy for "muster init" hides the secrets that only a folder has hidden.
 mkdir -m 700 closed
 printf '%s\n' ClusterName=other 'SlurmctldHost=x(127.0.0.1)' SlurmctldPort=7999 NodeName=m1 >closed/slurm.conf

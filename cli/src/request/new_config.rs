@@ -10,6 +10,7 @@ use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::{ConfigText, Done, HostConfig, ListHostConfigs, Reconfigure, ShowConfig, reply, request};
 use tokio::time::timeout;
 
+use super::private_files;
 use crate::connect::{Disk, Reach, Refusal, Reporter, unexpected};
 
 /// A controller answers within three seconds, even if its files hang.
@@ -74,7 +75,28 @@ pub(crate) async fn apply_files(
     reach: &Reach,
     reporter: Reporter,
     path: &str,
+    request: Reconfigure,
+) -> Result<(), Refusal> {
+    let may_publish = request.force;
+    apply(reach, reporter, path, request, may_publish).await
+}
+
+/// The same for files whose report the operator has accepted.
+pub(crate) async fn apply_adopted_files(
+    reach: &Reach,
+    reporter: Reporter,
+    path: &str,
+    request: Reconfigure,
+) -> Result<(), Refusal> {
+    apply(reach, reporter, path, request, true).await
+}
+
+async fn apply(
+    reach: &Reach,
+    reporter: Reporter,
+    path: &str,
     mut request: Reconfigure,
+    may_publish: bool,
 ) -> Result<(), Refusal> {
     let base = in_force(reach).await?;
     if is_copy(path) {
@@ -88,6 +110,9 @@ pub(crate) async fn apply_files(
     if own.config.is_none() {
         let text = "the files have errors, and nothing has changed".to_owned();
         return Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before: own.errors(), text });
+    }
+    if !may_publish {
+        check_nothing_private_is_new(&own.files, &base)?;
     }
     if Statements::of(&own.files) == Statements::of(&texts(&base)) {
         check_no_edit_waits(reach, &base, &own, &request).await?;
@@ -115,6 +140,19 @@ pub(crate) async fn apply_files(
     }
     tell(reach, reporter, &base, &own.files, &done).await;
     Ok(())
+}
+
+/// A private file that the version in force has is public already.
+fn check_nothing_private_is_new(files: &[(String, String)], base: &ConfigText) -> Result<(), Refusal> {
+    let known = texts(base);
+    let mut private = private_files::verdicts(files);
+    private.retain(|verdict| known.iter().all(|(path, _)| file_name(path) != verdict.file));
+    if private.is_empty() {
+        return Ok(());
+    }
+    let before = private.iter().map(|verdict| format!("{}: {}", verdict.file, verdict.remark)).collect();
+    let text = "nothing has changed: \"muster config apply --force\" publishes these files as they are".to_owned();
+    Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before, text })
 }
 
 /// Slurm's controller reads its own files. So a command that brings no change must not pass for the activation of those.

@@ -2,7 +2,6 @@
 
 mod advice;
 mod differences;
-mod private_files;
 mod record;
 mod report;
 
@@ -21,7 +20,8 @@ use nix::unistd::{User, geteuid};
 use super::command_line::{Arguments, JSON, Subcommand, flag};
 use super::{REPORTER, print, told};
 use crate::connect::{Reach, Site, block_on, os_error};
-use crate::request::new_config::{apply_files, read_proposal};
+use crate::request::new_config::{apply_adopted_files, read_proposal};
+use crate::request::private_files;
 pub(super) use record::AdoptionRecord;
 
 pub(super) const FORCE: Opt =
@@ -168,7 +168,7 @@ fn adopt(root: &str, accepted: &[Verdict]) -> Result<(), String> {
     // The certificates of a cluster may not exist before it is founded.
     if let Some(reach) = site.reach(REPORTER).ok().filter(|reach| block_on(is_founded(reach))) {
         let request = Reconfigure { why: "muster adopt".to_owned(), ..Reconfigure::default() };
-        let applied = block_on(apply_files(&reach, REPORTER, root, request));
+        let applied = block_on(apply_adopted_files(&reach, REPORTER, root, request));
         return applied.map_err(|refusal| [refusal.before, vec![refusal.text]].concat().join("\n"));
     }
     let (name, home, own) = (&site.config.cluster_name, Home::of_host(), Site::path());

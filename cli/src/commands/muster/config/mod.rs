@@ -42,7 +42,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     .exit_codes("1 if there is a difference"),
     Subcommand::new("config apply", |it| with_cluster(async |reach| apply(reach, it).await))
         .about("[FILE]", "activate this host's slurm.conf, or FILE, and the files beside it")
-        .options(&[WHY, flag("force", "apply the files even if they undo a newer version")]),
+        .options(&[WHY, flag("force", "apply the files even if they undo a newer version, or publish a private file")]),
     Subcommand::new("config edit", |it| {
         let (name, why) = (it.operands.first().copied(), it.value("why").map(str::to_owned));
         with_cluster(async |reach| edit::run(reach, name, why).await)

@@ -14,7 +14,7 @@ const REMARK: &str = "not all users can read this file, but all would get it fro
     another file, and make it readable for all";
 
 /// Returns a verdict for each private file that the cluster would publish. The first file is slurm.conf.
-pub(super) fn verdicts(files: &[(String, String)]) -> Vec<Verdict> {
+pub(crate) fn verdicts(files: &[(String, String)]) -> Vec<Verdict> {
     let mut verdicts = Vec::new();
     for (path, _) in files {
         if is_private(path.as_ref(), files[0].0.as_ref()) && !is_for_controllers(path, files) {
@@ -31,7 +31,7 @@ pub(super) fn verdicts(files: &[(String, String)]) -> Vec<Verdict> {
 }
 
 /// Whether only controllers get this one of the files, or its secrets.
-pub(super) fn is_for_controllers(path: &str, files: &[(String, String)]) -> bool {
+pub(crate) fn is_for_controllers(path: &str, files: &[(String, String)]) -> bool {
     file_name(path) == "fence.conf"
         || public_files(files).iter().all(|(public, text)| public != path || text.is_empty())
 }
