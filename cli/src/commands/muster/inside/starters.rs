@@ -1,7 +1,6 @@
 //! How the coordinator runs the starters: with the outer `srun`, or as its own child outside a job.
 
 use std::collections::BTreeMap;
-use std::io::{Write, stderr};
 use std::path::Path;
 use std::process::Stdio;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -20,6 +19,7 @@ use super::messages::{Fault, Report, Setup};
 use super::outer_job::OuterJob;
 use super::starter::SUBCOMMAND;
 use super::warnings::{WARNINGS, warning_line};
+use crate::connect::to_stderr;
 
 /// One task on each node gets the job's whole share there, and the step survives the end of any task or node.
 const SRUN_OPTIONS: &str = "--job-name=muster-inside --overlap --whole --mem=0 --ntasks-per-node=1 --cpu-bind=none \
@@ -131,8 +131,9 @@ async fn pass_errors_on(pipe: ChildStderr, departures: UnboundedSender<(String, 
     let mut errors = SrunErrors::default();
     while let Ok(Some(mut line)) = lines.next_segment().await {
         line.push(b'\n');
-        _ = stderr().write_all(&line);
-        for node in errors.ended_nodes(&String::from_utf8_lossy(&line)) {
+        let line = String::from_utf8_lossy(&line);
+        to_stderr(&line);
+        for node in errors.ended_nodes(&line) {
             _ = departures.send((node, Departure::StepEnded));
         }
     }
