@@ -36,20 +36,26 @@ impl StepState {
         if !end.at_once && end.kill_wait_s == 0 && end.cause == EndCause::NodeFail as i32 {
             return self.kill();
         }
+        let is_for_bad_exit = !end.whole && self.launch.spec().is_some_and(|spec| spec.kill_on_bad_exit);
         if end.at_once {
             self.kill();
+        } else if is_for_bad_exit && self.task_epilog.get().is_some() {
+            // The tasks here have ended, and their epilog cleans up after the failure.
+            self.kill_after(end.kill_wait_s);
         } else {
-            self.terminate(end.kill_wait_s);
+            self.signal_all(Signal::SIGCONT as i32);
+            self.signal_all(Signal::SIGTERM as i32);
+            self.kill_after(end.kill_wait_s);
         }
         let position = self.launch.order.as_ref().map_or(0, |order| order.step_position);
         // The output of a frozen step may belong to the job's next run by now.
         if has_live_task && !self.is_frozen.get() && (self.is_batch || !end.whole || position == 0) {
             let cause = EndCause::try_from(end.cause).unwrap_or(EndCause::None);
             let now_ms = muster_channel::Platform::real().wall_ms;
-            let how = match self.launch.spec().is_some_and(|spec| spec.kill_on_bad_exit) {
+            let how = match is_for_bad_exit {
                 _ if end.at_once => Cancellation::Killed,
-                true if !end.whole => Cancellation::TaskFailure,
-                _ => Cancellation::Terminated,
+                true => Cancellation::TaskFailure,
+                false => Cancellation::Terminated,
             };
             let mut lines = notice::ended(&self.launch.node_name, &self.title, cause, how, now_ms());
             if let Some(reason) = self.end_reason.take() {
@@ -59,9 +65,7 @@ impl StepState {
         }
     }
 
-    fn terminate(self: &Rc<Self>, kill_wait_s: u32) {
-        self.signal_all(Signal::SIGCONT as i32);
-        self.signal_all(Signal::SIGTERM as i32);
+    fn kill_after(self: &Rc<Self>, kill_wait_s: u32) {
         self.end_ordered.notify_waiters();
         let state = self.clone();
         tokio::task::spawn_local(async move {
