@@ -43,7 +43,7 @@ pub(crate) async fn why(
     let mut why = search(controller, member, &job).await?;
     let holder = holder_of(controller, &job).await;
     let id = id_in_commands(&job, target);
-    let of_cause = match &why.cause {
+    let mut of_cause = match &why.cause {
         Cause::Nothing => vec!["It starts in a moment.".to_owned()],
         Cause::Itself(denial) => vec![own_cause(member, *denial, &job, &id, holder.as_deref(), &mut mentions)],
         Cause::Partitions(denials) => member.local.read(|cluster| {
@@ -55,6 +55,11 @@ pub(crate) async fn why(
         }
         Cause::Resources => of_resources(member, &job, &why, &privacy, &mut mentions),
     };
+    if why.reason == Reason::Licenses && member.local.read(|cluster| cluster.awaits_proof_for_licenses(&job)) {
+        let next = way_to_proof(&privacy);
+        of_cause.push(format!("A job that holds some of them may still run on a lost node{next}."));
+        why.start_ms = None;
+    }
     member.local.read(|cluster| why.remedies.retain(|change| may_advise(cluster, change, &privacy)));
     Ok(JobWhy {
         causes: [of_cause, of_buffers, of_faults].concat(),
@@ -189,13 +194,18 @@ fn awaited_nodes(cluster: &Cluster, job: &Job, privacy: &Privacy, mentions: &mut
     if job.is_external() {
         return Vec::from_iter(completing.map(|nodes| format!("The system that runs it has not released {nodes}.")));
     }
-    let next = match privacy.is_admin {
-        true => ": see \"muster fence list\"",
-        false => ". It waits until the node returns or is proven to be off. An administrator can speed that up",
-    };
+    let next = way_to_proof(privacy);
     let ending = completing.map(|nodes| format!("Its processes or the epilog have not ended on {nodes}."));
     let lost = nodes_in(NodePhase::Lost).map(|nodes| format!("It may still run on {nodes}, which is lost{next}."));
     ending.into_iter().chain(lost).collect()
+}
+
+/// Ends a sentence about a lost node.
+fn way_to_proof(privacy: &Privacy) -> &'static str {
+    match privacy.is_admin {
+        true => ": see \"muster fence list\"",
+        false => ". It waits until the node returns or is proven to be off. An administrator can speed that up",
+    }
 }
 
 /// Another partition is named only if `sinfo` lists it.

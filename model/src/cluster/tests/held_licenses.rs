@@ -71,8 +71,10 @@ fn a_job_on_a_lost_node_keeps_its_license_and_other_jobs_run_meanwhile() {
     scene.later(600_000);
     start(&mut scene, licensed("normal", "n2", ""));
     assert_eq!(scene.long_state(next), "PENDING");
+    assert!(scene.cluster.awaits_proof_for_licenses(scene.job(next)));
 
     scene.register(0, "boot-2", 1);
+    assert!(!scene.cluster.awaits_proof_for_licenses(scene.job(next)));
     assert_eq!(scene.cluster.jobs.licenses_used().get("matlab"), None);
 }
 

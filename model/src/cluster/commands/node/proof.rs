@@ -10,6 +10,8 @@
 //! Unlike after a fence, the node may return with the same boot. It gets a new epoch, so that older orders have no
 //! effect. Attempts from an older epoch are not proven dead, because they may have no lease.
 
+use std::collections::BTreeSet;
+
 use muster_dialect::conf::Proof;
 use muster_dialect::timing::proof_wait_ms;
 use muster_proto::durable::{KnownAttempt, NodeBase, NodePhase, ProveNodeDead};
@@ -20,8 +22,9 @@ use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::is_rebooting;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::job::node_is_over;
+use crate::cluster::tables::job::{Job, node_is_over};
 use crate::cluster::tables::node::Node;
+use crate::resources::licenses;
 
 /// Beginning of the drain reason of a node on which work has outlived its lease. A boot lifts the drain.
 pub(crate) const OUTLIVED: &str = "Outlived its lease";
@@ -118,6 +121,18 @@ impl Cluster {
     /// Lost nodes whose jobs wait for a proof of death.
     pub fn unproven(&self) -> impl Iterator<Item = &Node> {
         self.nodes.iter().filter(|node| is_lost(node) && self.holds_of_this_epoch(node)).map(AsRef::as_ref)
+    }
+
+    /// Whether a job that may still run on a lost node holds a license that `job` requests.
+    pub fn awaits_proof_for_licenses(&self, job: &Job) -> bool {
+        let (wanted, lost) =
+            (licenses::held(&job.request().licenses), BTreeSet::from_iter(self.unproven().map(Node::index)));
+        let is_on_lost_node = |other: &Job| {
+            let mut parts = other.live_attempt().into_iter().flat_map(|attempt| &attempt.nodes);
+            parts.any(|part| lost.contains(&part.node) && !node_is_over(part))
+        };
+        let holds = |other: &Job| other.held_licenses().keys().any(|name| wanted.contains_key(name));
+        !lost.is_empty() && self.jobs.iter().any(|other| is_on_lost_node(other) && holds(other))
     }
 
     /// Lost nodes that can be proven dead by time.
