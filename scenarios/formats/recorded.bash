@@ -236,7 +236,7 @@ expect_archives_to_load() {
   CONTROLLERS=(c1)
   unpack "$1"
   start_controllers
-  expect 2 "$(list_archived | wc -l)" "the lines of the command and of the heading, before the load"
+  expect '' "$(sacct -nPX -j 1 -o jobid)" "a purged job before the load"
   for file in archive/*; do must sacctmgr archive load file="$file"; done
   expect '' "$(diff "$FORMATS/$1/listings" <(list_archived))" "differences from the recorded listings"
 }
