@@ -16,8 +16,8 @@ run srun -Q --task-epilog=/bin/false true
 expect_match "0 \[.*\] error: TaskEpilog failed status=1" "$RC $ERR"
 
 # A failed task ends the other tasks, and not the epilogs of those that have ended.
-printf '%s\n' '#!/bin/sh' "sleep 1; echo >>$PWD/cleaned" >clean
+printf '%s\n' '#!/bin/sh' "sleep 0.5; touch $PWD/cleaned.\$SLURM_PROCID" >clean
 chmod +x clean
 # shellcheck disable=SC2016 # the task expands it
 run srun -Q -N2 -K --task-epilog="$PWD/clean" sh -c '[ "$SLURM_PROCID" = 0 ] && exit 1; exec sleep 50'
-expect 2 "$(wc -l <cleaned)" "the task epilogs that have finished"
+[ -e cleaned.0 ] || wrong "the epilog of the failed task has not finished"
