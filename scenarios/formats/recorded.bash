@@ -207,8 +207,10 @@ expect_waiting_jobs_to_run() {
 
 # The hosts of hosts.sh. They have no machine id, so that each run has the same machines.
 install_recorded_hosts() {
+  # shellcheck source=scenarios/lib/hosts.sh
   . "$SCENARIOS/lib/hosts.sh"
   CONTROLLERS=(c1)
+  # shellcheck disable=SC2119 # it needs no further settings
   install_hosts
   rm -f /etc/machine-id
 }
