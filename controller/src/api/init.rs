@@ -65,7 +65,7 @@ async fn found_once(
     Ok(joined(&member))
 }
 
-/// Without TLS, nodes believe whoever listens on a controller's port. Only the site may choose that.
+/// Without TLS, nodes cannot authenticate a controller. So a new cluster needs TLS, or an explicit `TLSType=tls/none`.
 fn check_tls(controller: &ControllerContext, files: &ConfigFiles) -> Result<(), Refusal> {
     // Only the daemon takes its network from the files. A controller within a test is given one.
     let is_daemon = controller.settings.try_start.is_some();

@@ -34,7 +34,7 @@ pub(super) async fn start(state: &StepState, context: &TaskContext<'_>) -> Resul
     let started = timeout(SERVER_START_MAX, start_server(exchange, &spec.mpi, &state.launch, context)).await;
     match started.unwrap_or_else(|late| Err(late.into())) {
         Err(_) if state.is_ending.get() => {}
-        // A single task has nobody to connect to. Each of several would run alone, as rank 0 of 1, and might succeed.
+        // A single task needs no MPI server. Several tasks would each run as rank 0 of 1, and give a wrong result.
         Err(e) if spec.mpi_is_default && spec.ntasks <= 1 && spec.het.is_none() => {
             exchange.report_end(e.to_string());
             warn!("{}: runs without mpi/{}: {e}", state.title, spec.mpi);
