@@ -64,7 +64,7 @@ pub use duties::dispatch;
 pub use duties::due::DUE_MAX;
 pub use duties::fences::FenceDuty;
 pub use feature::Feature;
-pub use level::{FEATURE_LEVEL_MAX, FIRST_LEVEL, setting_beyond};
+pub use level::{FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN, FIRST_LEVEL, setting_beyond};
 pub use lifecycle::automation::stall::{Stall, Stalls};
 pub use lifecycle::blobs::BLOB_BYTES_MAX;
 pub use lifecycle::ending::REQUEUE_DELAY_MS;
