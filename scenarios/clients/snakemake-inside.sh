@@ -1,5 +1,5 @@
 #!/bin/bash
-# The README's example: Snakemake runs in a private cluster inside a job. The job is interrupted, and the same lines go on.
+# The guide's example: Snakemake runs in a private cluster inside a job. The job is interrupted, and the same lines resume it.
 # It takes a minute or two.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/clients.sh"
@@ -24,7 +24,7 @@ mkdir -p profiles/default
 echo 'slurm-init-seconds-before-status-checks: 3' >profiles/default/config.yaml
 
 submit_flow() {
-  sed -n '/^sbatch .* -J flow /,/^END$/p' "$SCENARIOS/../README.md" >flow.sh
+  sed -n '/^sbatch .* -J flow /,/^END$/p' "$SCENARIOS/../docs/using/inside.md" >flow.sh
   must bash flow.sh
   JOB=${OUT##* }
 }

@@ -1,6 +1,6 @@
 #!/bin/bash
 # On a system without dpkg, deploy/demo and deploy/test install nothing. They name what is missing, and go on if all is there.
-# Muster's own: README.md
+# Muster's own: docs/reference/tested.md
 . "$(dirname "$0")/../lib/scenario.sh"
 make_directory
 cd "$WORK" || exit 1
