@@ -29,7 +29,7 @@ impl Advice {
     );
     pub const FINISH_UPGRADE: Self = Self("finish the upgrade: muster upgrade check");
     pub const CHECK_SERVER: Self = Self("check the server of that path, or change the setting");
-    pub const FIX_TROUBLE: Self = Self("fix it on that host: docs/operating/monitor.md, What hangs or keeps failing");
+    pub const FIX_TROUBLE: Self = Self("fix it on that host: docs/operating/monitor.md, Failing paths and programs");
     pub const REPAIR_LINK: Self = Self("check the routes and firewalls between these hosts");
 
     // Controllers.
