@@ -239,6 +239,7 @@ features! {
     ImportsWithoutAccounting = 15, "A cluster without accounting takes the next job id and the stage of a move from an import.";
     WarnedRunsKeepLimit = 15, "A shortened run that has had its signal keeps its time limit.";
     RestoreGivesNothingBack = 15, "A restore voids the older join tokens, and holds the entries of crontabs.";
+    SameDefaults = 15, "All clusters have the same defaults for `ScronParameters`, `ProctrackType`, `suspend_grace_time` and `muster_admin_hosts`.";
 }
 
 impl Feature {

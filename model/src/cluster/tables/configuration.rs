@@ -68,9 +68,10 @@ impl Cluster {
         feature.is_in(self.meta.feature_level)
     }
 
-    /// Whether the cluster was founded with Slurm's defaults. An upgrade changes no default of a running cluster.
+    /// Whether keys that are not set have Slurm's defaults. Before `SameDefaults`, the stored founding level decides.
     pub fn has_slurms_defaults(&self) -> bool {
-        Feature::SlurmsDefaults.is_in(self.meta.founded_level)
+        const FOUNDED_WITH_THEM: u32 = 13;
+        self.has(Feature::SameDefaults) || self.meta.founded_level >= FOUNDED_WITH_THEM
     }
 
     /// `Topology=` of the nodes that have it. `None`: the feature level allows only topology.conf.
