@@ -110,7 +110,7 @@ async fn search(controller: &ControllerContext, member: &Arc<ReplicaContext>, jo
 
 /// The name of the user who has held the job with a command.
 async fn holder_of(controller: &ControllerContext, job: &Job) -> Option<String> {
-    let uid = job.row.held_by.filter(|_| job.is_held())?;
+    let uid = job.holder()?;
     if uid == job.spec().identity.uid {
         return Some(job.spec().identity.user_name.clone());
     }

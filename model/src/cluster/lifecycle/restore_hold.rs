@@ -17,6 +17,8 @@ use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 
 const DESCRIPTION: &str = "held after a restore";
+/// Stands in `held_by` for the restore, where the description would not outlast a run. No user has this uid.
+const HELD_BY_RESTORE: u32 = u32::MAX;
 
 impl Cluster {
     /// Changes the state of a snapshot before a new store begins with it. This is no part of apply, so it needs no
@@ -24,14 +26,31 @@ impl Cluster {
     pub fn hold_jobs_of_snapshot(&mut self, changes: &mut Changes) {
         self.hold_waiting_jobs();
         self.hold_crontabs();
+        if !self.has(Feature::RestoreGivesNothingBack) {
+            self.hold_started_cron_jobs();
+        }
         self.collect_changes(changes);
+    }
+
+    /// An entry cannot be marked at this level. So its job gets an ordinary hold, which acts when the run is over.
+    fn hold_started_cron_jobs(&mut self) {
+        let sluids: Vec<u64> = self.crontabs.iter().flat_map(|row| &row.entries).map(|entry| entry.sluid).collect();
+        for sluid in sluids {
+            if self.jobs.get(sluid).is_some_and(|job| job.row.hold() == HoldKind::None) {
+                self.edit_job(sluid, |row| {
+                    hold_as(row, HoldKind::Admin);
+                    row.held_by = Some(HELD_BY_RESTORE);
+                });
+            }
+        }
     }
 
     /// The jobs that nothing but a restore or a forced recovery has held. The release of a heterogeneous job reaches all
     /// its components, so none of them may have another hold.
     pub fn held_after_restore(&self) -> impl Iterator<Item = &Arc<Job>> {
-        let has_other_hold = |job: &Arc<Job>| job.is_held() && !has_hold_of_restore(job);
-        let is_held = |job: &Job| has_hold_of_restore(job) || self.crontabs.is_held(job);
+        let is_by_restore = |job: &Job| has_hold_of_restore(job) || was_held_during_run(job);
+        let has_other_hold = move |job: &Arc<Job>| job.is_held() && !is_by_restore(job);
+        let is_held = move |job: &Job| is_by_restore(job) || self.crontabs.is_held(job);
         self.jobs.iter().filter(move |job| is_held(job) && !self.jobs.components(job).any(has_other_hold))
     }
 
@@ -119,6 +138,17 @@ impl Cluster {
             DESCRIPTION.clone_into(&mut row.reason_detail);
         });
     }
+}
+
+impl Job {
+    /// The uid of the user who has held this job with a command.
+    pub fn holder(&self) -> Option<u32> {
+        if self.is_held() { self.row.held_by.filter(|uid| *uid != HELD_BY_RESTORE) } else { None }
+    }
+}
+
+fn was_held_during_run(job: &Job) -> bool {
+    job.row.hold() == HoldKind::Admin && job.row.held_by == Some(HELD_BY_RESTORE)
 }
 
 fn has_hold_of_restore(job: &Job) -> bool {

@@ -151,3 +151,27 @@ fn at_level_14_only_the_restore_of_a_snapshot_voids_and_holds() {
     begin_generation(&mut scene, true);
     assert!(is_valid(&scene.cluster, 1) && held(&scene.cluster).is_empty());
 }
+
+#[test]
+fn at_level_14_the_restore_of_a_snapshot_holds_an_entry_after_the_run_in_progress() {
+    for is_released_during_run in [false, true] {
+        let mut scene = Scene::up_at(14, CONF);
+        let sluid = install_crontab(&mut scene);
+        start(&mut scene, sluid);
+        scene.cluster.hold_jobs_of_snapshot(&mut Changes::default());
+        begin_generation(&mut scene, true);
+        report_nodes(&mut scene, sluid, true);
+        assert_eq!((scene.long_state(sluid), held(&scene.cluster)), ("RUNNING", vec![sluid]));
+        if is_released_during_run {
+            release(&mut scene, sluid);
+        }
+        finish(&mut scene, sluid);
+        if !is_released_during_run {
+            repeat(&mut scene);
+            let job = scene.job(sluid);
+            assert_eq!((job.is_held(), job.holder(), held(&scene.cluster)), (true, None, vec![sluid]));
+            release(&mut scene, sluid);
+        }
+        assert_waits_for_next_time(&mut scene, sluid);
+    }
+}
