@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
 use lexopt::Arg;
-use muster_model::cluster::Row;
+use muster_model::cluster::{FEATURE_LEVEL_MIN, Row};
 use muster_proto::format::FORMAT;
-use muster_raft_store::{Conversion, Converter, convert_snapshot, convert_store};
+use muster_raft_store::{Conversion, Converter, convert_snapshot, convert_store, describe_lift};
 use nix::unistd::{self, Gid, Uid};
 
 use crate::rows::RowConverter;
@@ -18,10 +18,17 @@ const HELP: &str = "\
 Usage: muster-migrate [--force] STORE
        muster-migrate [--force] SNAPSHOT NEW_SNAPSHOT
 
-Converts stored data of format 1 to format 2. STORE is the folder of a stopped controller,
-StateSaveLocation/CLUSTER/NAME. It keeps a copy of the old store in STORE/format-1.
+Converts what an earlier release has stored, so that this release opens it. STORE is the folder of a
+stopped controller, StateSaveLocation/CLUSTER/NAME. Stop all controllers, and convert each store.
 
-      --force    convert although jobs run. They end or are requeued, as after the failure of their nodes
+A store is raised in place to the oldest feature level that this release runs. That turns on changes
+of behaviour, and earlier releases may not open it any more. A store of format 1 gets format 2 first,
+and keeps a copy of the old one in STORE/format-1. An interrupted conversion can be repeated.
+
+Only a snapshot of format 1 needs a conversion. \"muster snapshot restore\" raises the level by itself.
+docs/operating/older-releases.md has the steps, and the changes of behaviour.
+
+      --force    convert format 1 although jobs run. They end or are requeued, as after a node's failure
   -h, --help     print this text
   -V, --version  print the version
 ";
@@ -107,20 +114,26 @@ fn write_snapshot(snapshot: &Path, new: &Path, converter: Converter<'_>) -> Resu
 }
 
 fn summary(result: &Path, source: &Path, converted: &Conversion) -> String {
-    let Conversion::Done { index, cluster, copy } = converted else {
+    let Conversion::Done { index, cluster, copy, old_level } = converted else {
         return format!("{} has format {FORMAT} already. Nothing was written.\n", source.display());
     };
     let (meta, jobs, nodes) = (cluster.meta(), cluster.jobs.len(), cluster.nodes.iter().count());
-    let next = match copy {
-        Some(copy) => {
-            format!("The old store is in {}. Convert the other stores, then start the controllers", copy.display())
-        }
-        None => "\"muster snapshot restore\" makes a cluster of it".to_owned(),
-    };
-    format!(
-        "{} has format {FORMAT} now: cluster {} as of entry {index}, {jobs} jobs, {nodes} nodes, next job id {}.\n{next}.\n",
+    let is_only_lifted = old_level.is_some() && copy.is_none();
+    let what = if is_only_lifted { format!("feature level {FEATURE_LEVEL_MIN}") } else { format!("format {FORMAT}") };
+    let mut text = format!(
+        "{} has {what} now: cluster {} as of entry {index}, {jobs} jobs, {nodes} nodes, next job id {}.\n",
         result.display(),
         meta.cluster_name,
         meta.next_job_id
-    )
+    );
+    if let Some(copy) = copy {
+        text += &format!("The old store is in {}.\n", copy.display());
+    }
+    match old_level {
+        Some(level) => {
+            text += &format!("{}.\nConvert the other stores, then start the controllers.\n", describe_lift(*level));
+        }
+        None => text += "\"muster snapshot restore\" makes a cluster of it.\n",
+    }
+    text
 }

@@ -1,4 +1,5 @@
-//! `muster-migrate`: converts a store or a snapshot of format 1 to format 2.
+//! `muster-migrate`: converts a store or a snapshot of format 1 to format 2, and lifts a store to the oldest feature
+//! level that this release runs.
 //!
 //! It is a program of its own, so that the daemons carry no old messages. It reads no clock: each controller converts
 //! its own store, and all of them must get the same rows.

@@ -1,10 +1,19 @@
 //! Errors, named by what the caller can do next.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
+use muster_model::cluster::FEATURE_LEVEL_MIN;
 use thiserror::Error;
 
 use crate::identity::Peer;
+
+/// The page of the manual on data below [`FEATURE_LEVEL_MIN`].
+pub(crate) const OLDER_RELEASES_PAGE: &str = "docs/operating/older-releases.md";
+/// The release whose newest feature level is [`FEATURE_LEVEL_MIN`]. It can apply the entries of older levels.
+const PREVIOUS_RELEASE: &str = "0.6.0";
+/// How a controller gets the state of the others.
+pub(crate) const JOIN_ANEW: &str = "move this controller's store aside, remove /var/lib/muster/controller.state, and \
+    start it: it then gets the state of the others";
 
 /// Why a store cannot be opened. The process logs it and ends.
 #[derive(Debug, Error)]
@@ -58,6 +67,14 @@ pub enum OpenError {
         /// The newest level that this program supports.
         understands: u32,
     },
+    /// The store's feature level is older than this program runs. Nothing was changed.
+    #[error("{path}: {}", found.describe(path))]
+    TooOld {
+        /// The store.
+        path: PathBuf,
+        /// What it has.
+        found: OldLevel,
+    },
     /// The log has an entry of a newer program. Nothing is damaged.
     #[error("{path}: {why}: start the newer version again")]
     Beyond {
@@ -85,6 +102,51 @@ pub enum OpenError {
     /// Timers or sizes contradict each other.
     #[error("{0}")]
     Options(String),
+}
+
+/// What a store below the oldest feature level has.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct OldLevel {
+    /// The level of its rows, or that of the founding if it has none.
+    pub level: u32,
+    /// The first entry with commands that its rows lack.
+    pub unapplied: Option<u64>,
+}
+
+impl OldLevel {
+    fn describe(self, store: &Path) -> String {
+        let migrate = format!("run \"muster-migrate {}\", and likewise on the other controllers", store.display());
+        let steps = match self.unapplied {
+            None => format!(
+                "Stop all controllers. Then {migrate}.\n\
+                 If the other controllers run at level {FEATURE_LEVEL_MIN} or higher already, {JOIN_ANEW}."
+            ),
+            Some(index) => format!(
+                "From entry {index} on, its log has changes that only an older program can apply:\n  \
+                 1. Start the controllers whose stores are not converted with the release that last ran them, or with \
+                 {PREVIOUS_RELEASE}. Wait for a leader.\n  \
+                 2. Stop them together with SIGTERM, while nobody submits.\n  \
+                 3. Then {migrate}.\n\
+                 If \"muster upgrade finish\" has raised the cluster to level {FEATURE_LEVEL_MIN} already, only start \
+                 this controller once with {PREVIOUS_RELEASE}, let it catch up, and stop it with SIGTERM.\n\
+                 If a majority of the stores is converted or runs already, {JOIN_ANEW}."
+            ),
+        };
+        format!(
+            "it has feature level {}, and this program needs at least level {FEATURE_LEVEL_MIN}. The data is intact.\n\
+             {steps}\nSee {OLDER_RELEASES_PAGE}",
+            self.level
+        )
+    }
+}
+
+/// Why a running replica ends when `what` has a feature level below the minimum.
+pub(crate) fn describe_old_input(what: &str, level: u32) -> String {
+    format!(
+        "{what} has feature level {level}, and this program needs at least level {FEATURE_LEVEL_MIN}. Run this \
+         controller with {PREVIOUS_RELEASE} until \"muster upgrade finish\" has raised the cluster to that level and \
+         the controller has caught up, and stop it with SIGTERM. See {OLDER_RELEASES_PAGE}"
+    )
 }
 
 /// Why a proposal has no outcome.

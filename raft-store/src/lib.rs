@@ -14,6 +14,7 @@
 //! - The log is purged only up to an applied record that was read back after a completed flush.
 //! - A replica whose log ends before an acknowledged entry never votes again ([`OpenError::Damaged`]).
 //! - Replicas that skipped different log entries refuse each other's messages (`skips`).
+//! - No entry below the oldest feature level is applied, and only its lift changes such a store ([`OpenError::TooOld`]).
 
 mod appender;
 mod apply_progress;
@@ -47,11 +48,11 @@ mod transport;
 pub use apply_progress::applying_here;
 pub use backup::{
     BackupError, Conversion, Converter, OlderJobs, Recovered, Restored, SavedSnapshot, SkippableEntry, SnapshotInfo,
-    SoleVoter, convert_snapshot, convert_store, inspect, recover, restore, restore_copy, skip_entry, skippable,
-    snapshot_cluster_id, survivor,
+    SoleVoter, convert_snapshot, convert_store, describe_lift, inspect, recover, restore, restore_copy, skip_entry,
+    skippable, snapshot_cluster_id, survivor,
 };
 pub use durations::{DURATION_BUCKETS_US, Durations, Times};
-pub use errors::{MemberError, OpenError, ProposeError, ReadError, ReadIndexError};
+pub use errors::{MemberError, OldLevel, OpenError, ProposeError, ReadError, ReadIndexError};
 pub use identity::{Identity, Peer, StoreState};
 pub use notifications::Events;
 pub use options::{Options, Timers};

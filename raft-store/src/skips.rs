@@ -4,6 +4,9 @@
 //!
 //! The mark is a sum over the skipped indices, so their order does not matter. It is 0 if no entry was skipped. An
 //! empty replica adopts the mark of the first leader that sends it entries or a snapshot.
+//!
+//! The lift of a store counts as a skipped entry, because it changes the state outside the log too. Every release checks
+//! the mark, so lifted stores and others stay apart whichever program runs them.
 
 use std::collections::BTreeSet;
 use std::io;
@@ -14,10 +17,12 @@ use std::time::Duration;
 use bytes::{BufMut, Bytes, BytesMut};
 use futures::future::{BoxFuture, FutureExt};
 use futures::stream::{BoxStream, StreamExt};
+use muster_model::cluster::FEATURE_LEVEL_MIN;
 use prost::Message;
 
 use crate::appender::{Appender, Effect};
 use crate::encoding::{LogRecord, SkipsRecord};
+use crate::errors::{JOIN_ANEW, OLDER_RELEASES_PAGE};
 use crate::identity::Peer;
 use crate::splitmix64;
 use crate::store::{Fact, LogOp, Store, failure};
@@ -25,6 +30,8 @@ use crate::transport::{PeerExchange, RaftKind, Transport, Unreachable};
 
 /// Length of the mark at the beginning of a frame.
 const MARK_BYTES: usize = 8;
+/// DURABLE: the index that stands for the lift to this level. No log becomes so long.
+pub(crate) const LIFT: u64 = u64::MAX - FEATURE_LEVEL_MIN as u64;
 
 /// The mark after `index` was skipped too.
 pub(crate) fn add(mark: u64, index: u64) -> u64 {
@@ -80,12 +87,29 @@ impl SkipMark {
         Ok(frame.slice(MARK_BYTES..))
     }
 
-    /// Why frames of `peer` are refused. The first refusal of a peer is logged.
-    pub(crate) fn refusal(&self, peer: u64) -> String {
-        let why = format!(
-            "replica {peer} and this one did not skip the same log entries: run \"muster-controller --skip-entry\" on \
-             both, or empty the state directory of the one that is wrong"
-        );
+    /// Whether this store was lifted, and that of a peer with the mark `other` was not.
+    pub(crate) fn is_lifted_without(&self, other: u64) -> bool {
+        add(other, LIFT) == self.mark.load(Ordering::SeqCst)
+    }
+
+    /// Why frames of `peer`, which has the mark `other`, are refused. The first refusal of a peer is logged.
+    pub(crate) fn refusal(&self, peer: u64, other: u64) -> String {
+        let why = if self.is_lifted_without(other) {
+            format!(
+                "muster-migrate has raised this store to feature level {FEATURE_LEVEL_MIN}, and not that of replica \
+                 {peer}. If the other controllers run below that level, stop them and convert their stores too. \
+                 Otherwise {JOIN_ANEW}. See {OLDER_RELEASES_PAGE}"
+            )
+        } else if add(self.mark.load(Ordering::SeqCst), LIFT) == other {
+            format!(
+                "muster-migrate has converted the store of replica {peer}, and not this one. See {OLDER_RELEASES_PAGE}"
+            )
+        } else {
+            format!(
+                "replica {peer} and this one did not skip the same log entries: run \"muster-controller --skip-entry\" \
+                 on both, or empty the state directory of the one that is wrong"
+            )
+        };
         if self.logged.lock().unwrap_or_else(PoisonError::into_inner).insert(peer) {
             tracing::error!(why, "a controller was refused");
         }

@@ -7,7 +7,6 @@
 need jq
 unpack 1
 stores=$DIR/state/plain
-checksums() { find "$1" -type f -exec cksum {} + | sort; }
 levels_of_controllers() { muster upgrade status --json | jq '.replicas[].feature_level' | xargs; }
 newest=$(sed -nE 's/^\| ([0-9]+) \|.*/\1/p' "$SCENARIOS/../docs/reference/feature-levels.md" | tail -n 1)
 
@@ -21,7 +20,8 @@ expect "$before" "$(checksums "$stores/c1")" "the files of the refused store"
 chown -R carol: "$stores/c2"
 for name in "${CONTROLLERS[@]}"; do
   run migrate "$stores/$name"
-  expect_match "0 $stores/$name has format 2 now: cluster plain as of entry [0-9]+, 17 jobs, 6 nodes, next job id 18\..*" "$RC $OUT$ERR"
+  expect_match "0 $stores/$name has format 2 now: cluster plain as of entry [0-9]+, 17 jobs, 6 nodes, next job id 18\..*has risen from 1 to 14\..*" \
+    "$RC $OUT$ERR"
 done
 expect '' "$(find "$stores/c2" ! -user carol)" "files of another user"
 chown -R root: "$stores/c2"
@@ -45,7 +45,7 @@ must scontrol release "$(squeue -h -n half-done -t PD -o %F)"
 await 30 '' squeue -h -n half-done
 expect '' "$(cd "$DIR/spool" && ls -d n1/job00017 n1/steps/17.* 2>/dev/null)" "files of format 1 in the spool"
 
-# Accounts need the newest feature level. Each controller reports its own when it starts.
+# Each controller reports its feature level when it starts.
 await 30 "$newest $newest $newest" levels_of_controllers
 must muster upgrade finish
 expect "$newest" "$(muster upgrade status --json | jq .feature_level)"

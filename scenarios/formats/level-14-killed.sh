@@ -3,4 +3,5 @@
 # docs/reference/stability.md
 # shellcheck source=scenarios/formats/recorded.bash
 . "$(dirname "$0")/recorded.bash"
+unpack 2-level-14-killed
 expect_killed_stores_to_continue 2-level-14-killed

@@ -147,10 +147,31 @@ expect_listings() {
 
 migrate() { "$BUILT/muster-migrate" "$@"; }
 
+checksums() { find "$1" -type f -exec cksum {} + | sort; }
+
+# expect_refusal STORE REGEX COMMAND...: the command fails with this message, and the store keeps its bytes.
+expect_refusal() {
+  local before
+  before=$(checksums "$1")
+  run "${@:3}"
+  expect_match "1 .*$2.*" "$RC $ERR" "the refusal of ${*:3}"
+  expect "$before" "$(checksums "$1")" "the files of the refused store"
+}
+
+# Converts each store. One that needs no conversion stays as it is.
+migrate_stores() {
+  local store
+  for store in "$DIR"/state/*/*/; do
+    run migrate "$store"
+    expect_match "0 .*(has risen from [0-9]+ to 14\..*older-releases.md|Nothing was written).*" "$RC $OUT$ERR" "the conversion of $store"
+  done
+}
+
 # expect_stores_to_continue FORMAT: the stores and spools open, list what they listed then, and the cluster continues.
 expect_stores_to_continue() {
   local outlives name
   unpack "$1"
+  migrate_stores
   start_controllers
   expect_listings "$1"
 
@@ -163,10 +184,9 @@ expect_stores_to_continue() {
   expect $((outlives + 1)) "$JOB" "the next job id"
 }
 
-# expect_killed_stores_to_continue FORMAT: the same for stores whose last changes are only in the log.
+# expect_killed_stores_to_continue FORMAT: the same for the unpacked stores of controllers that were killed.
 expect_killed_stores_to_continue() {
   local last name
-  unpack "$1"
   start_controllers
   expect_listings "$1"
   last=$(squeue -h -n last -o %i)
@@ -186,6 +206,7 @@ expect_snapshot_to_restore() {
   expect_match ".*entry +$index of .*digest +$digest.*" "$OUT"
   saved=$(awk '$1 == "time" { print $2 }' <<<"$OUT")
   muster snapshot restore "$DIR/last.snapshot" --name c1 >restore.out 2>&1 || fail "a restore" "$(cat restore.out)"
+  [ "$1" = 2-level-14 ] || expect_match '.*has risen from [0-9]+ to 14\..*older-releases.md.*' "$(cat restore.out)"
   start_controllers
   expect_listings "$1"
   expect 'held after a restore' "$(squeue -h -n later -o %r)" "the reason of a job that waited for its time"
@@ -224,6 +245,7 @@ expect_homes_to_serve() {
   install_recorded_hosts
   rm -r "$DIR/hosts"
   tar -xzf "$FORMATS/$1/stored.tar.gz" -C "$DIR" || fail "the recording" "exit code $? of tar"
+  migrate_stores
   must start_controller c1
   must on n1 systemctl start muster-noded.service
   await 30 idle on login sinfo -h -n n1 -o %T
@@ -237,6 +259,7 @@ expect_archives_to_load() {
   local file
   CONTROLLERS=(c1)
   unpack "$1"
+  migrate_stores
   start_controllers
   expect '' "$(sacct -nPX -j 1 -o jobid)" "a purged job before the load"
   for file in archive/*; do must sacctmgr archive load file="$file"; done

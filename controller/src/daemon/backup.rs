@@ -64,6 +64,9 @@ pub(super) fn restore(
     let restored = restored.with_context(|| format!("{} was not restored", file.display()))?;
     give_to_slurm_user(plan)?;
     tls::take_own_name(plan)?;
+    if let Some(level) = restored.old_level {
+        print_line(&muster_raft_store::describe_lift(level))?;
+    }
     print_line(&format!(
         "{}: replica {} of generation {}, as of entry {}. Start this controller, then the others with empty directories \
          and without /var/lib/muster/controller.state.\n\

@@ -5,6 +5,7 @@ use muster_proto::durable::{AdminLevel, Batch, Channel, Command, Origin, PutRese
 
 use crate::cluster::audit::recorded_outcome;
 use crate::cluster::command_result::{Refusal, done, is_admin, outcome_of};
+use crate::cluster::level::FEATURE_LEVEL_MIN;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::requirements::{CommandSource, requirements};
 use crate::cluster::tables::changed_rows::ChangedRows;
@@ -16,14 +17,36 @@ impl Cluster {
     /// Applies one log entry, and returns an outcome for each command. Total and deterministic.
     /// `changes` gets the changed rows.
     ///
-    /// A command of a newer version gives [`Outcome::Halt`]: the replica must stop, and never skips it.
+    /// A command of a newer version, or one below the oldest feature level, gives [`Outcome::Halt`]: the replica must
+    /// stop, and never skips it.
     pub fn apply(&mut self, _index: u64, batch: &Batch, changes: &mut Changes) -> Vec<Outcome> {
+        if let Some(level) = self.level_below_minimum(batch) {
+            let halt = |_| Outcome::Halt(format!("feature level {level} is older than this version"));
+            return batch.commands.iter().map(halt).collect();
+        }
         let outcomes = self.apply_commands(batch);
         self.collect_changes(changes);
         outcomes
     }
 
-    /// The same for a state that is never stored, as in a simulation. Afterwards its digest is not valid.
+    /// The feature level at which the batch would be applied, if this program lacks its rules. Today's rules could refuse
+    /// a job that was accepted, and all later ids would shift.
+    pub fn level_below_minimum(&self, batch: &Batch) -> Option<u32> {
+        if self.is_founded() && self.meta.feature_level < FEATURE_LEVEL_MIN {
+            return Some(self.meta.feature_level);
+        }
+        let level = match batch.commands.first().and_then(|command| command.body.as_ref()) {
+            Some(Body::FoundCluster(found)) if !self.is_founded() => found.feature_level,
+            // A forced recovery of a store without flushed rows does not know the level, and writes 1.
+            Some(Body::BeginGeneration(_)) => return None,
+            // The replacement of an entry that cannot be decoded names no level.
+            _ if batch.feature_level == 0 => return None,
+            _ => batch.feature_level,
+        };
+        if level < FEATURE_LEVEL_MIN { Some(level) } else { None }
+    }
+
+    /// As [`Cluster::apply`], for a state that is never stored, as in a simulation. Afterwards its digest is not valid.
     pub fn apply_without_rows(&mut self, batch: &Batch, events: &mut Vec<Event>) -> Vec<Outcome> {
         let outcomes = self.apply_commands(batch);
         self.changed = ChangedRows::default();

@@ -5,18 +5,19 @@
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 
-use muster_model::cluster::{Cluster, Row, Table};
+use muster_model::cluster::{Changes, Cluster, Row, Table};
 use muster_proto::format::{FORMAT, describe_other};
 use prost::Message;
 
 use super::BackupError;
 use super::file::{Chunks, MAGIC, framed};
+use super::lift::{Lifted, lift_store};
 use crate::encoding::{
-    AppliedRecord, ChunkBody, Footer, Header, KeyValue, LogRecord, MetaOutline, Payload, RowsOf, SnapshotChunk,
-    seal_chunk,
+    AppliedRecord, ChunkBody, Footer, Header, KeyValue, MetaOutline, RowsOf, SnapshotChunk, seal_chunk,
 };
+use crate::errors::OLDER_RELEASES_PAGE;
 use crate::raft::{CHUNK_ROW_BYTES_MAX, Received, RowReader};
-use crate::store::{LogFiles, OlderStore, failure};
+use crate::store::{LogFiles, OlderStore, first_unapplied};
 
 /// The format that is converted.
 const OLD_FORMAT: u32 = 1;
@@ -30,7 +31,7 @@ pub type Converter<'a> = &'a mut dyn FnMut(Option<Row>) -> Result<Vec<Row>, Stri
 /// The result of a conversion.
 #[derive(Debug)]
 pub enum Conversion {
-    /// The data has this program's format, and was not changed.
+    /// The data needs no conversion, and was not changed.
     NotNeeded,
     /// The state as of the log entry `index`. `copy` is the folder that has the old store.
     Done {
@@ -38,35 +39,44 @@ pub enum Conversion {
         index: u64,
         /// The new rows, loaded.
         cluster: Box<Cluster>,
-        /// `None` for a snapshot.
+        /// `None` for a snapshot, and for a store that had this program's format.
         copy: Option<PathBuf>,
+        /// The feature level from which a store was lifted. `None` for a snapshot, which its restore lifts.
+        old_level: Option<u32>,
     },
 }
 
-/// Converts the store of a controller that does not run. It keeps its identity and its vote, so each controller of a
-/// cluster converts its own store, and they continue together.
+/// Converts the store of a controller that does not run, and lifts it to the oldest feature level. It keeps its identity
+/// and its vote, so each controller of a cluster converts its own store, and they continue together.
 ///
 /// # Errors
-/// The store is in use, its log has commands that are not in its rows, or `convert` fails. It keeps its format then.
+/// The store is in use, its log has commands that are not in its rows, or `convert` fails. It is unchanged then.
 pub fn convert_store(directory: &Path, convert: Converter<'_>) -> Result<Conversion, BackupError> {
     if !directory.join("identity").exists() {
         return Err(BackupError::NoReplica { path: directory.into() });
     }
-    let store = match OlderStore::open(directory, OLD_FORMAT)? {
-        Ok(store) => store,
-        Err(FORMAT) => return Ok(Conversion::NotNeeded),
+    let copy = match OlderStore::open(directory, OLD_FORMAT)? {
+        Ok(store) => Some(convert_rows(store, convert)?),
+        Err(FORMAT) => None,
         Err(other) => return Err(BackupError::Refused(describe_other(other))),
     };
-    match fill_new_rows(&store, convert) {
-        Ok((applied, cluster)) => {
-            let copy = Some(store.replace_rows(&applied)?);
-            Ok(Conversion::Done { index: applied.at.index, cluster: Box::new(cluster), copy })
+    match lift_store(directory)? {
+        Some(Lifted { index, cluster, old_level }) => {
+            Ok(Conversion::Done { index, cluster: Box::new(cluster), copy, old_level })
         }
+        None => Ok(Conversion::NotNeeded),
+    }
+}
+
+/// Returns the folder that has the old store.
+fn convert_rows(store: OlderStore, convert: Converter<'_>) -> Result<PathBuf, BackupError> {
+    match fill_new_rows(&store, convert) {
+        Ok(applied) => Ok(store.replace_rows(&applied)?),
         Err(error) => store.abandon().map_err(BackupError::from).and(Err(error)),
     }
 }
 
-fn fill_new_rows(store: &OlderStore, convert: Converter<'_>) -> Result<(AppliedRecord, Cluster), BackupError> {
+fn fill_new_rows(store: &OlderStore, convert: Converter<'_>) -> Result<AppliedRecord, BackupError> {
     let applied = store.old_rows().applied()?;
     check_all_applied(store.log(), applied.as_ref())?;
     let applied = applied.ok_or_else(|| BackupError::Refused("it has no rows".into()))?;
@@ -83,25 +93,19 @@ fn fill_new_rows(store: &OlderStore, convert: Converter<'_>) -> Result<(AppliedR
         }
     }
     store.new_rows().fill(&new.take(None)?)?;
-    Ok((applied, new.into_cluster()?))
+    new.into_cluster()?;
+    Ok(applied)
 }
 
 /// Only the old program can apply its commands, and dropping one could lose a change that was acknowledged.
 fn check_all_applied(log: &dyn LogFiles, applied: Option<&AppliedRecord>) -> Result<(), BackupError> {
-    let mut next = applied.map_or(0, |applied| applied.at.index + 1);
-    while let Some(bytes) = log.read(next, u64::MAX, 0)?.into_iter().next() {
-        let record = LogRecord::decode(bytes).map_err(failure)?;
-        if matches!(record.payload, Some(Payload::Batch(_))) {
-            return Err(BackupError::Refused(format!(
-                "entry {} of its log is not applied, and only the old version can apply it. Start the old controllers \
-                 again, wait for a leader, and stop them with SIGTERM. Or leave this store out, if the other \
-                 controllers are a majority: docs/reference/stability.md says how",
-                record.at.index
-            )));
-        }
-        next = record.at.index + 1;
-    }
-    Ok(())
+    let Some(entry) = first_unapplied(log, applied)? else { return Ok(()) };
+    Err(BackupError::Refused(format!(
+        "entry {} of its log is not applied, and only the version that wrote format {OLD_FORMAT} can apply it. Start \
+         the old controllers again, wait for a leader, and stop them together with SIGTERM. Or leave this store out, \
+         if the other controllers are a majority: {OLDER_RELEASES_PAGE} says how",
+        entry.index
+    )))
 }
 
 /// Writes the converted snapshot `source` to `target`.
@@ -137,7 +141,7 @@ pub fn convert_snapshot(
     writer.add(new.take(None)?)?;
     let cluster = new.into_cluster()?;
     writer.end(cluster.digest())?;
-    Ok(Conversion::Done { index, cluster: Box::new(cluster), copy: None })
+    Ok(Conversion::Done { index, cluster: Box::new(cluster), copy: None, old_level: None })
 }
 
 /// Loads the converted rows as a controller would, so that data which no controller could open is refused.
@@ -155,7 +159,10 @@ impl NewRows<'_> {
 
     fn into_cluster(mut self) -> Result<Cluster, BackupError> {
         self.cluster.loaded().map_err(|error| BackupError::Refused(error.to_string()))?;
-        match self.cluster.check().first() {
+        // The invariants are those of the levels that this program runs.
+        let mut lifted = self.cluster.clone();
+        lifted.lift(&mut Changes::default());
+        match lifted.check().first() {
             Some(violation) => Err(BackupError::Refused(format!("the converted state is not valid: {violation}"))),
             None => Ok(self.cluster),
         }

@@ -11,6 +11,7 @@
 mod convert;
 mod file;
 mod inspect;
+mod lift;
 #[cfg(test)]
 mod recorded;
 mod recover;
@@ -29,6 +30,7 @@ use crate::identity::Identity;
 
 pub use convert::{Conversion, Converter, convert_snapshot, convert_store};
 pub use inspect::{SnapshotInfo, inspect, snapshot_cluster_id};
+pub use lift::describe_lift;
 pub use recover::{Recovered, recover, survivor};
 pub use restore::{Restored, restore, restore_copy};
 pub use save::SavedSnapshot;

@@ -28,6 +28,16 @@ pub struct Restored {
     pub identity: Identity,
     /// The last entry of the snapshot.
     pub index: u64,
+    /// The feature level of the snapshot, if it was lifted to the oldest one that this program runs.
+    pub old_level: Option<u32>,
+}
+
+/// A snapshot in rows that its store does not use yet.
+struct Loaded {
+    header: Header,
+    rows: Arc<dyn RowFiles>,
+    cluster: Cluster,
+    old_level: Option<u32>,
 }
 
 /// Fills an empty store from the snapshot `source`, and begins a new generation of its cluster. On a disk, the store is
@@ -72,7 +82,7 @@ pub fn restore(
     }
 }
 
-/// Fills the empty store at `path` with exactly the state of the snapshot, for a replica of another cluster: the store's
+/// Fills the empty store at `path` with the state of the snapshot, for a replica of another cluster: the store's
 /// random id is its cluster id. No generation begins. Returns the replica's identity, and the state.
 ///
 /// # Errors
@@ -85,7 +95,7 @@ pub fn restore_copy(path: &Path, source: impl Read) -> Result<(Identity, Cluster
 }
 
 fn copy_into(store: &dyn Store, source: impl Read) -> Result<(Identity, Cluster), BackupError> {
-    let (header, rows, cluster) = load(store, source)?;
+    let Loaded { header, rows, cluster, .. } = load(store, source)?;
     let store_id = store.state().store_id;
     let identity = Identity {
         cluster_id: store_id,
@@ -131,9 +141,9 @@ fn restore_into(
     older_jobs: OlderJobs,
     configure: impl FnOnce(&Cluster) -> Result<Option<ConfigFiles>, String>,
 ) -> Result<Restored, BackupError> {
-    let (header, rows, mut cluster) = load(store, source)?;
+    let Loaded { header, rows, mut cluster, old_level } = load(store, source)?;
     let files = configure(&cluster).map_err(BackupError::Refused)?;
-    // Not left to the first entry, which does neither in a snapshot of an older release.
+    // Not left to the first entry, which does neither below the feature level of `RestoreGivesNothingBack`.
     let mut voided = Changes::default();
     cluster.void_join_tokens_of_snapshot(&mut voided);
     rows.fill(&voided.rows)?;
@@ -154,11 +164,11 @@ fn restore_into(
     let first = Position { term: at.term, index: at.index + 1 };
     let record = first_of_generation(first, &identity, voter, meta.cluster_ms, meta.feature_level, files, older_jobs);
     install(store, rows, at, &identity, &voter.address, &record)?;
-    Ok(Restored { identity, index: at.index })
+    Ok(Restored { identity, index: at.index, old_level })
 }
 
-/// Reads the snapshot into rows that the store does not use yet.
-fn load(store: &dyn Store, source: impl Read) -> Result<(Header, Arc<dyn RowFiles>, Cluster), BackupError> {
+/// Reads the snapshot, checks its digest, and lifts it if it is below the oldest feature level.
+fn load(store: &dyn Store, source: impl Read) -> Result<Loaded, BackupError> {
     if store.state().identity.is_some() || store.log().last()?.is_some() {
         return Err(BackupError::NotEmpty { path: store.path() });
     }
@@ -167,7 +177,11 @@ fn load(store: &dyn Store, source: impl Read) -> Result<(Header, Arc<dyn RowFile
     let rows = store.fresh_rows()?;
     while !loader.take(&chunks.next()?, &mut |part| rows.fill(part)).map_err(BackupError::Snapshot)? {}
     chunks.end()?;
-    Ok((header, rows, loader.into_cluster()))
+    let mut cluster = loader.into_cluster();
+    let mut changes = Changes::default();
+    let old_level = cluster.lift(&mut changes);
+    rows.fill(&changes.rows)?;
+    Ok(Loaded { header, rows, cluster, old_level })
 }
 
 /// Makes the store that of the only voter, with `rows` as of the entry `at`. Its log begins with `first`.

@@ -18,6 +18,7 @@ use super::state_machine::snapshot_meta;
 use super::{Entry, LogId, Outcomes, Snapshot, SnapshotMeta, StoredMembership, Types};
 use crate::apply_progress::cannot_be_applied;
 use crate::encoding::{AppliedRecord, Position};
+use crate::errors::describe_old_input;
 use crate::replicated_state::ReplicatedState;
 use crate::store::failure;
 
@@ -42,6 +43,8 @@ struct Group {
     end: Option<LogId>,
     /// How long it took to apply them.
     took: Duration,
+    /// One of them has raised the feature level.
+    raises_level: bool,
 }
 
 impl Applier {
@@ -59,7 +62,7 @@ impl Applier {
         for (entry, responder) in entries {
             let started = Instant::now();
             let at = entry.log_id;
-            let mut outcomes = self.apply_entry(entry, &mut group.changes).map_err(failure)?;
+            let mut outcomes = self.apply_entry(entry, &mut group).map_err(failure)?;
             outcomes.took = started.elapsed();
             group.took += outcomes.took;
             group.answers.push((responder, outcomes));
@@ -72,7 +75,7 @@ impl Applier {
         self.store(group)
     }
 
-    fn apply_entry(&mut self, entry: Entry, changes: &mut Changes) -> Result<Outcomes, String> {
+    fn apply_entry(&mut self, entry: Entry, group: &mut Group) -> Result<Outcomes, String> {
         let mut outcomes = Outcomes::default();
         // Readers wait for the lock below, so the batch is decoded before it is taken, and dropped after it is
         // released.
@@ -83,19 +86,24 @@ impl Applier {
         let mut cluster = self.state.cluster.write().map_err(|_| EARLIER_PANIC)?;
         if let (Some(batch), EntryPayload::Normal(command)) = (&batch, &entry.payload) {
             let index = entry.log_id.index;
+            if let Some(level) = cluster.level_below_minimum(batch) {
+                return Err(format!("{TOO_OLD}{}", describe_old_input(&format!("entry {index} of the log"), level)));
+            }
+            let level_before = cluster.meta().feature_level;
             self.state.progress.begin(index, command).map_err(|error| error.to_string())?;
             // A release build ends at a panic. The daemon's panic hook then logs the same text.
             let applied = catch_unwind(AssertUnwindSafe(|| {
                 (self.state.before_apply)(batch);
-                cluster.apply(index, batch, changes)
+                cluster.apply(index, batch, &mut group.changes)
             }));
             outcomes.each = applied.map_err(|_| format!("{POISON}{}", cannot_be_applied(index, command)))?;
             self.state.progress.end();
             refuse_halt(&outcomes)?;
+            group.raises_level |= level_before != 0 && cluster.meta().feature_level > level_before;
         }
         if let EntryPayload::Membership(members) = entry.payload {
             self.membership = StoredMembership::new(Some(entry.log_id), members);
-            changes.events.push(Event::ReplicasChanged);
+            group.changes.events.push(Event::ReplicasChanged);
         }
         self.state.index.store(entry.log_id.index, Ordering::SeqCst);
         self.state.digests.note(entry.log_id.index, cluster.digest());
@@ -112,7 +120,7 @@ impl Applier {
     }
 
     fn store(&self, group: Group) -> io::Result<()> {
-        let Group { changes, answers, end, took } = group;
+        let Group { changes, answers, end, took, raises_level } = group;
         let Some(end) = end else { return Ok(()) };
         // The watchdog measures only the write. A command that takes long to apply does so on every replica, so another
         // leader would not help.
@@ -121,6 +129,10 @@ impl Applier {
         self.state.rows.get().write(&changes.rows, &self.record(&end))?;
         self.state.times.add(took + started.elapsed());
         drop(writing);
+        // The next release cannot apply the entries before the raise, so a kill must not leave them only in the log.
+        if raises_level {
+            self.state.rows.flush()?;
+        }
         self.state.publish(position(&end), changes.events);
         for (responder, outcomes) in answers {
             if let Some(responder) = responder {
@@ -170,6 +182,9 @@ impl Applier {
 
 /// Begins the error of an entry that needs a newer program.
 pub(crate) const BEYOND: &str = "an entry is beyond this program: ";
+
+/// Begins the error of an entry that needs an older program.
+pub(crate) const TOO_OLD: &str = "an entry is too old for this program: ";
 
 /// Begins the error of an entry that makes the program panic.
 pub(crate) const POISON: &str = "applying panicked: ";

@@ -18,7 +18,7 @@ mod state_machine;
 mod suite;
 
 pub(crate) use acknowledgements::PeerAcknowledgements;
-pub(crate) use applier::{BEYOND, POISON};
+pub(crate) use applier::{BEYOND, POISON, TOO_OLD};
 pub(crate) use convert::{
     decode_append, decode_vote_reply, encode_append_reply, encode_snapshot_reply, encode_transfer_reply,
     encode_vote_reply, encode_vote_request, position, transfer_request, vote_request,

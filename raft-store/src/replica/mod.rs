@@ -39,6 +39,7 @@ use crate::skips::SkipMark;
 use crate::status::{Applied, Leadership};
 use crate::transport::Transport;
 
+pub(crate) use open::load_cluster;
 pub use propose::{ENTRY_BYTES_MAX, Proposed};
 pub use reads::FoundRows;
 

@@ -22,8 +22,8 @@ use crate::fault::Fault;
 use crate::identity::Identity;
 use crate::options::{Options, Timers};
 use crate::raft::{
-    BEYOND, HEARTBEAT_ANSWER_MS_MAX, Log, LogStorage, Network, POISON, Patience, Raft, StateMachine, check_log_covers,
-    seed_this_thread,
+    BEYOND, HEARTBEAT_ANSWER_MS_MAX, Log, LogStorage, Network, POISON, Patience, Raft, StateMachine, TOO_OLD,
+    check_log_covers, seed_this_thread,
 };
 use crate::replicated_state::ReplicatedState;
 use crate::skips::{self, MarkingTransport, SkipMark};
@@ -115,7 +115,8 @@ impl LoadedStore {
     }
 }
 
-fn load_cluster(files: &dyn RowFiles) -> Result<Cluster, String> {
+/// Loads the state from the tables that are kept in memory.
+pub(crate) fn load_cluster(files: &dyn RowFiles) -> Result<Cluster, String> {
     let mut cluster = Cluster::new();
     for table in Table::ALL.into_iter().filter(|table| table.in_memory()) {
         let mut from = Vec::new();
@@ -180,7 +181,7 @@ impl Replica {
 
 /// Translates openraft's error. An entry that cannot be applied is not damage.
 fn start_error(store: &dyn Store, why: String) -> OpenError {
-    if let Some((_, why)) = why.split_once(POISON) {
+    if let Some((_, why)) = why.split_once(POISON).or_else(|| why.split_once(TOO_OLD)) {
         return OpenError::Poisoned { path: store.path(), why: why.to_owned() };
     }
     match why.split_once(BEYOND) {

@@ -2,12 +2,14 @@
 
 use bytes::Bytes;
 use futures::stream::{BoxStream, StreamExt};
+use muster_model::cluster::FEATURE_LEVEL_MIN;
 use openraft::Snapshot;
 use openraft::raft::{VoteRequest, VoteResponse};
 use prost::Message;
 
 use super::Replica;
 use crate::encoding::{DigestRequest, ReadIndexReply};
+use crate::errors::describe_old_input;
 use crate::raft::{
     SnapshotData, Types, Vote, decode_append, encode_append_reply, encode_snapshot_reply, encode_transfer_reply,
     encode_vote_reply, receive, snapshot_meta, transfer_request, vote_request,
@@ -82,7 +84,13 @@ impl Replica {
         }
         let (leader, received) = received?;
         check_sender(from, &leader)?;
-        if received.cluster.meta().feature_level > level {
+        let received_level = received.cluster.meta().feature_level;
+        if received.cluster.is_founded() && received_level < FEATURE_LEVEL_MIN {
+            let why = describe_old_input("the leader's state", received_level);
+            self.inner.fault.set(&why);
+            return Err(why);
+        }
+        if received_level > level {
             let why = format!("the cluster is beyond feature level {level}, the newest that this program supports");
             self.inner.fault.set(why.clone());
             return Err(why);
@@ -98,14 +106,22 @@ impl Replica {
     /// the mark of the leader.
     async fn remove_mark(&self, from: u64, kind: RaftKind, frame: Bytes) -> Result<Bytes, String> {
         let own = &self.inner.skip_mark;
-        let joins = self.log_end().is_none() && matches!(kind, RaftKind::Append | RaftKind::Snapshot);
+        let is_from_leader = matches!(kind, RaftKind::Append | RaftKind::Snapshot);
+        let joins = self.log_end().is_none() && is_from_leader;
         match own.remove_from(&frame) {
             Ok(body) => Ok(body),
             Err(mark) if joins => {
                 own.adopt(mark, self.inner.log.appender()).await.map_err(|error| error.to_string())?;
-                own.remove_from(&frame).map_err(|_| own.refusal(from))
+                own.remove_from(&frame).map_err(|mark| own.refusal(from, mark))
             }
-            Err(_) => Err(own.refusal(from)),
+            Err(mark) => {
+                let why = own.refusal(from, mark);
+                // The others continue with the old state, so this replica would wait for ever.
+                if is_from_leader && own.is_lifted_without(mark) {
+                    self.inner.fault.set(&why);
+                }
+                Err(why)
+            }
         }
     }
 

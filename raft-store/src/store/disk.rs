@@ -25,7 +25,7 @@ use rustix::fs::{FlockOperation, flock};
 
 use super::rocks_log::RocksLog;
 use super::rocks_rows::RocksRows;
-use super::{LogFiles, ReplacedRows, Room, RowFiles, Store, failure, room};
+use super::{LogFiles, ReplacedRows, Room, RowFiles, Store, failure, old_level, room};
 use crate::encoding::{IdentityRecord, MetaOutline, crc32c};
 use crate::errors::OpenError;
 use crate::identity::{Identity, StoreState};
@@ -199,6 +199,14 @@ struct Places {
 impl DiskStore {
     pub(super) fn open(directory: &Path) -> Result<DiskStore, OpenError> {
         let locked = StoreDirectory::open(directory)?;
+        if let Some(found) = old_level::find(directory)? {
+            return Err(OpenError::TooOld { path: directory.into(), found });
+        }
+        DiskStore::open_databases(directory, locked)
+    }
+
+    /// Opening a database for writing changes its files.
+    pub(super) fn open_databases(directory: &Path, locked: StoreDirectory) -> Result<DiskStore, OpenError> {
         room::use_reserve(directory).map_err(|error| io_error(directory, error))?;
         mark_format(directory).map_err(|error| io_error(directory, error))?;
         let log = RocksLog::open(&directory.join("log"), &directory.join("watermark"))?;

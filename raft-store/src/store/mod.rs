@@ -12,6 +12,7 @@ mod disk;
 mod families;
 mod flush_gate;
 mod memory;
+mod old_level;
 mod older_rocksdb;
 mod older_store;
 mod rocks_log;
@@ -22,7 +23,7 @@ mod room;
 mod watermark;
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -34,6 +35,7 @@ use crate::errors::OpenError;
 use crate::identity::{Identity, StoreState};
 
 pub use memory::MemoryDisk;
+pub(crate) use old_level::first_unapplied;
 pub(crate) use older_store::OlderStore;
 pub use room::Room;
 pub(crate) use watermark::Watermark;
@@ -216,6 +218,16 @@ pub(crate) fn open(kind: &StoreKind) -> Result<Arc<dyn Store>, OpenError> {
         StoreKind::Disk(path) => Ok(Arc::new(disk::DiskStore::open(path)?)),
         StoreKind::Memory(disk) => Ok(Arc::new(disk.open()?)),
     }
+}
+
+/// Opens a store below the oldest feature level, if all its entries are applied. `None`: it is not below that level.
+pub(crate) fn open_to_lift(directory: &Path) -> Result<Option<Box<dyn Store>>, OpenError> {
+    let locked = disk::StoreDirectory::open(directory)?;
+    let Some(found) = old_level::find(directory)? else { return Ok(None) };
+    if found.unapplied.is_some() {
+        return Err(OpenError::TooOld { path: directory.into(), found });
+    }
+    Ok(Some(Box::new(disk::DiskStore::open_databases(directory, locked)?)))
 }
 
 /// Reads the identity without opening the databases. An empty store gets its store id.

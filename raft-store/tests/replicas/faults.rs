@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use muster_model::cluster::FEATURE_LEVEL_MAX;
+use muster_model::cluster::{FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN};
 use muster_raft_store::{MemoryDisk, OpenError, Options, ProposeError, Replica, StoreKind};
 
 use crate::cluster::*;
@@ -182,11 +182,32 @@ async fn an_old_program_does_not_open_rows_of_a_newer_level() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_log_with_entries_of_a_newer_program_is_not_damaged() {
+async fn the_rows_are_flushed_when_the_feature_level_rises() {
     let disk = MemoryDisk::new(1);
     let replica = open(&Network::default(), &disk, 1).await;
     replica.found(founding_at(FEATURE_LEVEL_MAX - 1), address(1)).await.unwrap();
     replica.propose(raise_level()).await.unwrap();
+    disk.crash();
+    let refused = open_with_an_old_program(&disk).await;
+    assert!(matches!(refused, Err(OpenError::TooNew { .. })), "the rows lack the level: {:?}", refused.err());
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_entry_below_the_oldest_level_ends_the_replica_and_names_the_next_step() {
+    let (_disk, replica) = one().await;
+    let old = muster_proto::durable::Batch { feature_level: FEATURE_LEVEL_MIN - 1, ..note(77) };
+    assert!(replica.propose(old).await.is_err());
+    let why = replica.failed().await;
+    assert!(why.contains(&format!("has feature level {},", FEATURE_LEVEL_MIN - 1)), "{why}");
+    assert!(why.contains("muster upgrade finish"), "{why}");
+    assert_eq!(missing(&replica, [77]), [77]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_log_with_entries_of_a_newer_program_is_not_damaged() {
+    let disk = MemoryDisk::new(1);
+    let replica = open(&Network::default(), &disk, 1).await;
+    replica.found(founding(), address(1)).await.unwrap();
     for number in 0..12 {
         write(&replica, number).await.unwrap();
     }

@@ -6,6 +6,7 @@ mod changed_settings;
 pub(crate) mod configure;
 pub(crate) mod generation;
 mod join_tokens;
+mod lift;
 mod logging;
 mod power_exclusions;
 mod power_rules;
