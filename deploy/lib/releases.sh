@@ -1,9 +1,9 @@
-# The releases of the present format, and their builds. Sourced at the top of the repository.
+# The release beside which this checkout runs, and its build. Sourced at the top of the repository.
 # shellcheck shell=bash
 
-RELEASES=(66d767ac 167f93c4 fb217554 6112c32f 38c987f5 0fb6215c)
+RELEASES=(0fb6215c)
 # The newest feature level of each.
-declare -A RELEASE_LEVELS=([66d767ac]=3 [167f93c4]=10 [fb217554]=11 [6112c32f]=12 [38c987f5]=13 [0fb6215c]=14)
+declare -A RELEASE_LEVELS=([0fb6215c]=14)
 TARGET=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 
 # full_commit NAME: prints its hash.
@@ -19,7 +19,7 @@ level_of() {
   for release in "${RELEASES[@]}"; do
     if git merge-base --is-ancestor "$release" "$1"; then level=${RELEASE_LEVELS[$release]}; fi
   done
-  echo "${level:?$1 has an older format, which needs muster-migrate}"
+  echo "${level:?$1 is older than the last release, and cannot run beside this checkout}"
 }
 
 # build_release COMMIT OPTION...: builds the programs that these options of cargo name, and prints their folder.
@@ -28,9 +28,6 @@ build_release() {
   echo "== building ${1:0:8}" >&2
   mkdir -p "$folder"
   git archive "$1" | tar -x -C "$folder" || return
-  if [ ! -e "$folder/fuzz/logs" ]; then
-    install -Dp -m 644 fuzz/logs/src/bin/apply-log.rs "$folder/model/src/bin/apply-log.rs"
-  fi
   (cd "$folder" && CARGO_TARGET_DIR=target cargo build --locked --workspace "${@:2}") || return
   echo "$folder/target/debug"
 }
