@@ -138,8 +138,10 @@ impl Muster {
 
     /// The file may be the output of `scontrol token`.
     fn token(&self) -> Result<String> {
-        let text = std::fs::read_to_string(&self.token_file).with_context(|| self.token_file.display().to_string())?;
-        Ok(text.trim_start_matches('\u{feff}').trim().trim_start_matches("SLURM_JWT=").to_owned())
+        let path = || self.token_file.display().to_string();
+        let bytes = std::fs::read(&self.token_file).with_context(path)?;
+        let text = muster_dialect::text::decode(&bytes, muster_dialect::text::nowhere).with_context(path)?;
+        Ok(text.trim().trim_start_matches("SLURM_JWT=").to_owned())
     }
 
     async fn call(&self, request: Builder, body: Option<Json>) -> Result<Json> {

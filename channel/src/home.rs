@@ -229,7 +229,7 @@ impl Home {
             path.parent().map_or(Ok(()), make_folder)?;
             let is_script = text.starts_with("#!");
             let mode = if is_script { 0o755 } else { 0o644 };
-            changed |= replace_file(&path, text, mode, None)?;
+            changed |= replace_file(&path, muster_dialect::raw::bytes(text), mode, None)?;
             // An older release has stored a prolog like any other file.
             if is_script && fs::metadata(&path)?.mode() & 0o777 == 0o644 {
                 fs::set_permissions(&path, Permissions::from_mode(mode))?;
@@ -244,9 +244,10 @@ impl Home {
 ///
 /// # Errors
 /// It cannot be written. The error names the file.
-pub fn replace_file(path: &Path, text: &str, mode: u32, owner: Option<u32>) -> io::Result<bool> {
+pub fn replace_file(path: &Path, text: impl AsRef<[u8]>, mode: u32, owner: Option<u32>) -> io::Result<bool> {
+    let text = text.as_ref();
     let has_length = fs::symlink_metadata(path).is_ok_and(|old| old.is_file() && old.len() == text.len() as u64);
-    if has_length && fs::read(path).is_ok_and(|old| old == text.as_bytes()) {
+    if has_length && fs::read(path).is_ok_and(|old| old == text) {
         return Ok(false);
     }
     let fresh = path.with_extension(format!("new{}", std::process::id()));
@@ -254,7 +255,7 @@ pub fn replace_file(path: &Path, text: &str, mode: u32, owner: Option<u32>) -> i
     let _ = fs::remove_file(&fresh);
     let write = || {
         let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&fresh)?;
-        file.write_all(text.as_bytes())?;
+        file.write_all(text)?;
         file.set_permissions(Permissions::from_mode(mode))?;
         fchown(&file, owner, None)?;
         file.sync_all()?;

@@ -44,6 +44,10 @@ impl Source for Disk {
         // May wait: only `read` uses this source.
         muster_channel::read_optional_configuration(path).map_err(|why| why.to_string())
     }
+
+    fn is_on_disk(&self) -> bool {
+        true
+    }
 }
 
 /// Reads slurm.conf at `path`, its includes, and the other configuration files beside it.

@@ -50,6 +50,7 @@ pub mod sluid;
 pub mod state;
 pub mod step;
 pub mod step_marker;
+pub mod text;
 pub mod time;
 pub mod timing;
 pub mod tres;

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::env::var_os;
 use std::path::{Path, PathBuf};
 
+use muster_dialect::text;
+
 use crate::error::{Code, Outcome};
 
 /// The native specification of each category.
@@ -20,7 +22,8 @@ impl Categories {
         for path in paths.iter().filter(|path| path.exists()) {
             let failure = |why: String| Code::InitFailed.because(format!("{}: {why}", path.display()));
             let bytes = std::fs::read(path).map_err(|why| failure(why.to_string()))?;
-            categories.add(&String::from_utf8_lossy(&bytes)).map_err(failure)?;
+            let text = text::decode(&bytes, is_in_comment).map_err(|why| failure(why.to_string()))?;
+            categories.add(&text).map_err(failure)?;
         }
         Ok(categories)
     }
@@ -35,7 +38,7 @@ impl Categories {
     /// Adds the categories of one file, and skips its other settings.
     pub(crate) fn add(&mut self, text: &str) -> Result<(), String> {
         use Token::{Mark, Text};
-        let tokens = tokens(text.trim_start_matches('\u{feff}'))?;
+        let tokens = tokens(text)?;
         let mut rest = match &tokens[..] {
             [Mark('{'), body @ .., Mark('}')] | body => body,
         };
@@ -64,6 +67,11 @@ impl Categories {
             };
         }
     }
+}
+
+/// A comment may follow a comma without a blank.
+fn is_in_comment(before: &str) -> bool {
+    text::after_hash_word(&before.replace(['{', '}', ':', ','], " "))
 }
 
 enum Token<'a> {
@@ -106,7 +114,7 @@ mod tests {
         let mut categories = Categories::default();
         assert_eq!(categories.specification(None), Ok(""));
         categories.add("# it's ours\ncache_job_state: 5,\njob_categories: {\n default: -s,\n long: -k,\n},").unwrap();
-        categories.add("\u{feff}{ job_categories: { 'long': \"-t 9:00 -J '#,}'\" }, other: { default: 1 } }").unwrap();
+        categories.add("{ job_categories: { 'long': \"-t 9:00 -J '#,}'\" }, other: { default: 1 } }").unwrap();
         assert_eq!(categories.specification(None), Ok("-s"));
         assert_eq!(categories.specification(Some("long")), Ok("-t 9:00 -J '#,}'"));
         assert_eq!(categories.specification(Some("cache_job_state")).unwrap_err().code, Code::InvalidAttributeValue);

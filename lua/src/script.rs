@@ -102,7 +102,7 @@ pub(crate) fn compile(lua: &Lua, path: &str, text: &str) -> Result<Function, Str
     lua.load(code_of(text)).set_name(format!("@{path}")).into_function().map_err(message)
 }
 
-/// As in a file that Lua loads, a first line with `#` is a comment.
+/// As in a file that Lua loads, a byte order mark is skipped, and a first line with `#` is a comment.
 fn code_of(text: &str) -> Vec<u8> {
     let text = text.trim_start_matches('\u{feff}');
     // The space also keeps Lua from taking the text for compiled code.

@@ -20,8 +20,7 @@ pub fn marker() -> String {
 /// # Errors
 /// The text is not a format's number. The message says what to do.
 pub fn parse_marker(text: &[u8]) -> Result<u32, String> {
-    let number =
-        std::str::from_utf8(text).ok().and_then(|text| text.trim_start_matches('\u{feff}').trim().parse().ok());
+    let number = std::str::from_utf8(text).ok().and_then(|text| text.trim().parse().ok());
     number.filter(|number| *number != 0).ok_or_else(|| {
         format!(
             "its file \"{FORMAT_FILE}\" does not name a format. If this version wrote the folder, put {FORMAT} into it"
@@ -42,7 +41,7 @@ mod tests {
 
     #[test]
     fn a_marker_is_read_as_editors_save_it() {
-        for text in [marker().as_str(), "2", " 2\r\n", "\u{feff}2\n"] {
+        for text in [marker().as_str(), "2", " 2\r\n"] {
             assert_eq!(parse_marker(text.as_bytes()), Ok(FORMAT), "{text:?}");
         }
         for text in [&b""[..], b"0", b"two", b"\xff"] {

@@ -39,11 +39,13 @@ ln -s /nonexistent new/job_submit.lua
 expect_refused 'link to /nonexistent'
 rm new/job_submit.lua
 printf '\xff\xfe-\0' >new/job_submit.lua
-expect_refused UTF-16
+expect_refused 'job_submit.lua:1: unexpected symbol'
 echo 'if a then' >new/job_submit.lua
 expect_refused "'end' expected"
 echo 'function slurm_job_submit() end' >new/job_submit.lua
 expect_refused slurm_job_modify
+copy_with $'MailDomain=b\xe4r'
+expect_refused 'has a byte that is not UTF-8'
 copy_with JobCompType=jobcomp/filetxt JobCompLoc=jobs.txt
 expect_refused 'JobCompLoc must be an absolute path'
 OPEN_TO_ALL=(AuthType=auth/none 'NodeName=far NodeAddr=192.0.2.1 State=FUTURE')

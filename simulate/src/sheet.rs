@@ -85,17 +85,6 @@ pub(crate) fn has_values(line: &str) -> bool {
     line.contains(char::is_alphanumeric) && !line.trim_start_matches('"').starts_with("sep=")
 }
 
-/// Whether a spreadsheet has put an error in place of a value: `#DIV/0!`, `#NAME?`, `#N/A`, `#WERT!`, `###`, `Err:502`.
-pub(crate) fn is_error_value(cell: &str) -> bool {
-    let Some(name) = cell.strip_prefix('#') else { return cell.starts_with("Err:") };
-    if name.contains(|letter: char| letter.is_whitespace() || letter.is_lowercase()) {
-        return false;
-    }
-    let is_too_wide = name.len() > 1 && name.chars().all(|letter| letter == '#');
-    let is_not_available = name == "NV" || (name.chars().count() == 3 && name.contains('/'));
-    is_too_wide || is_not_available || name.ends_with(['!', '?'])
-}
-
 fn letters(name: &str) -> impl Iterator<Item = char> {
     name.chars().filter(|letter| letter.is_alphanumeric()).map(|letter| letter.to_ascii_lowercase())
 }

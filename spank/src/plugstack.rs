@@ -5,6 +5,7 @@ use std::io::{ErrorKind, Read};
 use std::path::{Path, PathBuf};
 
 use muster_dialect::conf::Config;
+use muster_dialect::text::{NOT_TEXT, decode_unchecked, has_bad_byte};
 
 use crate::stack::Failure;
 
@@ -76,13 +77,14 @@ fn entries(
         return Err(unreadable(format!("more than {DEPTH_MAX} levels of include")));
     }
     let (text, mut found) = (text.map_or_else(|| read(path), Ok).map_err(unreadable)?, Vec::new());
-    // Some editors end lines with CR alone.
-    let text = if text.contains('\n') { text.to_string() } else { text.replace('\r', "\n") };
-    for (number, line) in (1..).zip(text.trim_start_matches('\u{feff}').lines()) {
+    for (number, line) in (1..).zip(text.lines()) {
         let place = format!("{}:{number}", path.display());
         let words: Vec<_> = line.split('#').next().unwrap_or_default().split_whitespace().map(str::to_owned).collect();
         let Some((keyword, rest)) = words.split_first() else { continue };
+        let is_damaged = rest.iter().any(|word| has_bad_byte(word));
         match (keyword.to_ascii_lowercase().as_str(), rest) {
+            ("optional", _) if is_damaged => on_bad_line(format!("spank: {place}: the line {NOT_TEXT}. Ignoring.")),
+            ("required" | "include", _) if is_damaged => return Err(unreadable(format!("line {number} {NOT_TEXT}"))),
             (kind @ ("required" | "optional"), [path, arguments @ ..]) => {
                 let is_required = kind == "required";
                 found.push(Entry { is_required, path: path.clone(), arguments: arguments.to_vec(), place });
@@ -103,7 +105,7 @@ fn read(path: &Path) -> Result<String, String> {
     match File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)) {
         Err(e) if e.kind() != ErrorKind::NotFound => Err(e.to_string()),
         Ok(size) if size as u64 > FILE_BYTES_MAX => Err(format!("it has more than {FILE_BYTES_MAX} bytes")),
-        _ => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+        _ => Ok(decode_unchecked(&bytes).into_owned()),
     }
 }
 
@@ -134,6 +136,13 @@ mod tests {
         let (found, bad) = read_all(&files).unwrap();
         assert_eq!(found, ["true a [\"x=1\"]", "true b []", "false c []", "false d []"]);
         assert_eq!(bad, 2);
+    }
+
+    #[test]
+    fn a_plug_in_never_gets_an_argument_that_was_no_text() {
+        assert_eq!(read_all(&[("main", "# \u{fffd}\noptional a b=\u{fffd}")]).unwrap(), (Vec::new(), 1));
+        let why = read_all(&[("main", "\nrequired a b=\u{fffd}")]).unwrap_err().to_string();
+        assert!(why.contains("line 2 has a byte that is not UTF-8"), "{why}");
     }
 
     #[test]

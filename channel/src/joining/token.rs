@@ -3,7 +3,10 @@
 use std::io::Read;
 use std::path::Path;
 
+use muster_dialect::text;
+
 use super::error::JoinError;
+use crate::files::read_text;
 use crate::peers::identity::KeyId;
 
 const PREFIX: &str = "muster1.";
@@ -46,14 +49,12 @@ impl JoinToken {
     /// # Errors
     /// The file cannot be read, or has no token.
     pub fn read(path: &Path) -> Result<Self, JoinError> {
-        let mut text = String::new();
-        let read = match path == Path::new("-") {
-            true => std::io::stdin().take(JOIN_TOKEN_BYTES_MAX).read_to_string(&mut text),
-            false => {
-                std::fs::File::open(path).and_then(|file| file.take(JOIN_TOKEN_BYTES_MAX).read_to_string(&mut text))
-            }
+        let read = |from: &mut dyn Read| read_text(from, JOIN_TOKEN_BYTES_MAX as usize, text::nowhere);
+        let text = match path == Path::new("-") {
+            true => read(&mut std::io::stdin()),
+            false => std::fs::File::open(path).and_then(|mut file| read(&mut file)),
         };
-        read.map_err(|why| std::io::Error::other(format!("{}: {why}", path.display())))?;
+        let text = text.map_err(|why| std::io::Error::other(format!("{}: {why}", path.display())))?;
         Self::parse(&text)
     }
 

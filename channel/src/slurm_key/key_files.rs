@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use muster_dialect::text;
 use nix::unistd::{User, getegid, geteuid};
 use serde_json::Value;
 
@@ -92,8 +93,8 @@ fn key_of(secret: &[u8], expires_s: Option<u64>) -> Result<Key, String> {
 }
 
 pub(super) fn parse_jwks(bytes: &[u8]) -> Result<Vec<Key>, String> {
-    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
-    let document: Value = serde_json::from_slice(bytes).map_err(|why| format!("not JSON: {why}"))?;
+    let json = text::decode(bytes, text::nowhere).map_err(|why| why.to_string())?;
+    let document: Value = serde_json::from_str(&json).map_err(|why| format!("not JSON: {why}"))?;
     let entries = document["keys"].as_array().filter(|it| !it.is_empty()).ok_or("it has no list of \"keys\"")?;
     let (defaults, others): (Vec<_>, Vec<_>) = entries.iter().partition(|entry| entry["use"] == "default");
     if defaults.len() > 1 {

@@ -67,7 +67,10 @@ impl Key {
     /// The file cannot be used.
     pub fn read(path: &Path, owners: &[u32]) -> Result<Self, IssueError> {
         let bytes = read_guarded(path, Secrecy::Secret, owners).map_err(TlsError::from)?;
-        Ok(Self(KeyPair::from_pem(&String::from_utf8_lossy(&bytes)).map_err(|why| TlsError::content(path, why))?))
+        Ok(Self(
+            KeyPair::from_pem(&muster_dialect::text::decode_unchecked(&bytes))
+                .map_err(|why| TlsError::content(path, why))?,
+        ))
     }
 
     /// `None`: the text has no key as PEM.

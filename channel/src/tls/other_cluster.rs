@@ -15,8 +15,7 @@ use crate::platform::Platform;
 
 /// The certificates of a PEM text, each in Base64 on one line.
 pub fn authorities_in(pem: &str) -> Vec<String> {
-    let pem = pem.trim_start_matches('\u{feff}').as_bytes();
-    CertificateDer::pem_slice_iter(pem).map_while(Result::ok).map(|der| STANDARD.encode(der)).collect()
+    CertificateDer::pem_slice_iter(pem.as_bytes()).map_while(Result::ok).map(|der| STANDARD.encode(der)).collect()
 }
 
 impl Tls {

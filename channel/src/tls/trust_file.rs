@@ -80,7 +80,7 @@ impl TrustFile {
 
 /// Errors name `path`.
 pub(super) fn trust_in(file: &[u8], path: &Path) -> Result<Trust, TlsError> {
-    let text = String::from_utf8_lossy(file);
+    let text = muster_dialect::text::decode_unchecked(file);
     let Some(line) = text.lines().find_map(|line| line.strip_prefix(TRUST_LINE)) else { return Ok(Trust::default()) };
     let trust = STANDARD.decode(line).ok().and_then(|bytes| Trust::decode(&bytes[..]).ok());
     trust.ok_or_else(|| TlsError::content(path, "its line Muster-Trust is damaged: copy the file from another host"))

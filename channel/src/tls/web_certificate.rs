@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use muster_dialect::text::decode_unchecked;
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -81,9 +82,11 @@ fn resolve(files: &[PathBuf; 2]) -> ([PathBuf; 2], [Stamp; 2]) {
 fn load([cert, key]: &[PathBuf; 2]) -> Result<ServerConfigs, TlsError> {
     let owners = [0, rustix::process::geteuid().as_raw()];
     let (chain, secret) = (read_guarded(cert, Secrecy::Public, &owners)?, read_guarded(key, Secrecy::Secret, &owners)?);
-    let chain = CertificateDer::pem_slice_iter(without_mark(&chain)).collect::<Result<Vec<_>, _>>();
+    // The reader of PEM skips what stands between its blocks, and takes only Base64 within them.
+    let (chain, secret) = (decode_unchecked(&chain), decode_unchecked(&secret));
+    let chain = CertificateDer::pem_slice_iter(chain.as_bytes()).collect::<Result<Vec<_>, _>>();
     let chain = chain.map_err(|why| TlsError::content(cert, why))?;
-    let secret = PrivateKeyDer::from_pem_slice(without_mark(&secret)).map_err(|why| TlsError::content(key, why))?;
+    let secret = PrivateKeyDer::from_pem_slice(secret.as_bytes()).map_err(|why| TlsError::content(key, why))?;
     ServerConfigs::new(&super::crypto_provider(), |provider| {
         let mut config = ServerConfig::builder_with_provider(provider.clone())
             .with_safe_default_protocol_versions()
@@ -92,9 +95,4 @@ fn load([cert, key]: &[PathBuf; 2]) -> Result<ServerConfigs, TlsError> {
         config.alpn_protocols = [HTTP2, HTTP1].map(<[u8]>::to_vec).into();
         Ok(config)
     })
-}
-
-/// Some editors begin a file with a byte order mark.
-fn without_mark(text: &[u8]) -> &[u8] {
-    text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text)
 }

@@ -59,7 +59,9 @@ impl Site {
         }
         let path = list_path(&self.files);
         let text = Disk.read_if_present(&path).map_err(|why| format!("cannot read {path}: {why}"))?;
-        self.others_in(&text.unwrap_or_default())
+        let text = text.unwrap_or_default();
+        muster_dialect::conf::check_file_text(&path, &text).map_err(|why| format!("{path}: {why}"))?;
+        self.others_in(&text)
     }
 
     /// The other clusters in the version in force. Any controller can say, also without a majority.

@@ -73,6 +73,10 @@ impl conf::Source for Disk {
     fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
         muster_channel::read_optional_configuration(path).map_err(|error| os_error(&error))
     }
+
+    fn is_on_disk(&self) -> bool {
+        true
+    }
 }
 
 impl Site {

@@ -62,9 +62,7 @@ impl Draft {
             ("gres-flags", flags) if !self.client.is_srun && flags.split(',').any(|it| it == "allow-task-sharing") => {
                 Err(OptionError::Usage("--gres-flags=allow-task-sharing is only used with srun.".into()))
             }
-            ("bbf", path) => muster_channel::read_text_file(path, muster_channel::OddBytes::Anywhere)
-                .map(Some)
-                .map_err(|_| OptionError::Refused("Invalid --bbf specification".into())),
+            ("bbf", path) => buffer_file(path).map(Some),
             ("nodefile", path) => hosts_of(path).map(Some),
             ("nodelist" | "exclude", path) if path.contains('/') => hosts_of(path).map(Some),
             _ => Ok(None),
@@ -115,6 +113,17 @@ fn two_cpu_counts() -> OptionError {
 fn hosts_of(path: &str) -> Result<String, OptionError> {
     let invalid = |why| OptionError::Usage(format!("{why}\nInvalid --nodefile node file"));
     task_hosts::read_file(path).map(|hosts| hostlist::fold(&hosts)).map_err(invalid)
+}
+
+fn buffer_file(path: &str) -> Result<String, OptionError> {
+    const INVALID: &str = "Invalid --bbf specification";
+    match muster_channel::read_text_file(path, muster_dialect::text::nowhere) {
+        Ok(text) => Ok(text),
+        Err(why) if why.kind() == std::io::ErrorKind::InvalidData => {
+            Err(OptionError::Refused(format!("{path}: {why}\n{INVALID}")))
+        }
+        Err(_) => Err(OptionError::Refused(INVALID.into())),
+    }
 }
 
 fn gres_help() -> OptionError {

@@ -58,7 +58,7 @@ impl Draft {
 
 /// The error is a line for the user.
 pub(super) fn read_file(path: &str) -> Result<Vec<String>, String> {
-    let text = muster_channel::read_text_file(path, muster_channel::OddBytes::InComments)
+    let text = muster_channel::read_text_file(path, muster_dialect::text::after_hash)
         .map_err(|error| format!("slurm_allocate_resources error opening file {path}, {}", os_error(&error)))?;
     arbitrary::read_hostfile(&text).ok_or_else(|| format!("Invalid hostfile {path}"))
 }

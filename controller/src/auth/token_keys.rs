@@ -142,8 +142,9 @@ fn secret(bytes: Vec<u8>) -> Result<Vec<u8>, String> {
 
 /// As in Slurm, keys for other algorithms are skipped.
 fn public_keys(bytes: Vec<u8>) -> Result<PublicKeys, String> {
-    let text = muster_channel::read_text(&bytes[..], bytes.len(), muster_channel::OddBytes::Anywhere);
-    let set: Json = serde_json::from_str(&text.map_err(|why| why.to_string())?).map_err(|why| why.to_string())?;
+    // A byte that is no text can only stand in a member that is not used, or in an id that no token has.
+    let set: Json =
+        serde_json::from_str(&muster_dialect::text::decode_unchecked(&bytes)).map_err(|why| why.to_string())?;
     let is_rs256 = |key: &&Json| {
         key["kty"] == "RSA" && key["use"] != "enc" && key["alg"].as_str().is_none_or(|name| name == "RS256")
     };

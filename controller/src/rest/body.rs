@@ -66,11 +66,11 @@ pub(super) async fn read(
 
 /// Both readers limit the depth. That of YAML has its own limit of values.
 fn parse(bytes: &[u8], kind: MediaType) -> Result<Json, String> {
-    let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
+    let body = muster_dialect::text::decode(bytes, muster_dialect::text::nowhere).map_err(|why| why.to_string())?;
     match kind.is_yaml() {
-        true => serde_saphyr::from_slice(bytes).map_err(|why| why.to_string()),
-        false if count_values(bytes) > VALUES_MAX => Err(format!("it has more than {VALUES_MAX} values")),
-        false => serde_json::from_slice(bytes).map_err(|why| why.to_string()),
+        true => serde_saphyr::from_str(&body).map_err(|why| why.to_string()),
+        false if count_values(body.as_bytes()) > VALUES_MAX => Err(format!("it has more than {VALUES_MAX} values")),
+        false => serde_json::from_str(&body).map_err(|why| why.to_string()),
     }
 }
 
@@ -98,6 +98,9 @@ mod tests {
         let yaml = MediaType::named("application/yaml").unwrap();
         for kind in [MediaType::JSON, yaml] {
             assert_eq!(parse("\u{feff}{\"a\": [1]}\r\n".as_bytes(), kind), Ok(serde_json::json!({ "a": [1] })));
+            assert!(
+                parse(b"{\n\"a\": \"\xe4\"}", kind).unwrap_err().starts_with("line 2 has a byte that is not UTF-8")
+            );
             assert!(parse(("[".repeat(100_000) + &"]".repeat(100_000)).as_bytes(), kind).is_err());
         }
         let many = "1,".repeat(VALUES_MAX);

@@ -46,7 +46,7 @@ impl BufferConf {
         (conf.stage_in_s, conf.stage_out_s, conf.other_s, conf.validate_s) = (86_400, 86_400, 300, 5);
         let mut findings = Findings::default();
         let file = findings.open(path);
-        for line in lex(text.trim_start_matches('\u{feff}'), file, &|_| false, &mut findings) {
+        for line in lex(text, file, &|_| false, &mut findings) {
             match line {
                 Line::Include { at, .. } => findings.error(at, "Include is not supported in this file"),
                 Line::Pairs(pairs) => pairs.iter().for_each(|pair| {

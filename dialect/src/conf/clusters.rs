@@ -133,7 +133,7 @@ fn read(text: &str) -> Result<Vec<(ListedCluster, RangeInclusive<u32>)>, String>
     let file = findings.open(CLUSTERS.name);
     let is_key = |name: &str| keys::find(KEYS, name).is_some();
     let mut all: Vec<(ListedCluster, RangeInclusive<u32>)> = Vec::new();
-    for line in lexer::lex(text.trim_start_matches('\u{feff}'), file, &is_key, &mut findings) {
+    for line in lexer::lex(text, file, &is_key, &mut findings) {
         let pairs = match line {
             Line::Pairs(pairs) => pairs,
             Line::Include { at, .. } => {
@@ -241,7 +241,7 @@ mod tests {
         let clean = parse(FILE).unwrap();
         let shown: Vec<_> = clean.iter().map(|it| (&it.name[..], it.controllers_text(), it.port)).collect();
         assert_eq!(shown, [("beta", "b1(10.0.0.1),b2".to_owned(), 6817), ("gamma", "g".to_owned(), 7)]);
-        assert_eq!(parse(&format!("\u{feff}{}", FILE.replace('\n', "\r\n").trim_end())), Ok(clean));
+        assert_eq!(parse(FILE.replace('\n', "\r\n").trim_end()), Ok(clean));
     }
 
     #[test]

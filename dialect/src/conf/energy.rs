@@ -62,7 +62,7 @@ impl Config {
 impl EnergyConf {
     /// Takes the settings of acct_gather.conf. Returns each key, and why it has no effect if it has none.
     pub fn read_file(&mut self, text: &str) -> Vec<(String, Option<&'static str>)> {
-        let pairs = lexer::pairs(text.trim_start_matches('\u{feff}'));
+        let pairs = lexer::pairs(text);
         pairs.map(|pair| (pair.key.clone(), self.set(&pair.key, &pair.value).err())).collect()
     }
 

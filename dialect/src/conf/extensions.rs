@@ -110,13 +110,8 @@ impl ExtensionFile {
         if ![JOB_CONTAINER, FEATURE_HELPERS, MPI].contains(self.extension) {
             return false;
         }
-        let lines = lexer::lex(self.without_mark(), 0, &|_| false, &mut Findings::default());
+        let lines = lexer::lex(&self.text, 0, &|_| false, &mut Findings::default());
         lines.iter().any(|line| matches!(line, Line::Include { .. }))
-    }
-
-    /// The text without a byte order mark.
-    pub(super) fn without_mark(&self) -> &str {
-        self.text.trim_start_matches('\u{feff}')
     }
 }
 
@@ -211,6 +206,12 @@ mod tests {
         let files = version("JobSubmitPlugins=throttle,job_submit/lua", "no = = lua");
         let config = parse(&Stored(&files), "/e/slurm.conf").config.unwrap();
         assert_eq!(config.extension(&JOB_SUBMIT).unwrap().text, "no = = lua");
+    }
+
+    #[test]
+    fn a_stored_extension_may_begin_with_a_byte_order_mark() {
+        let config = super::super::tests::site_with("", &[("topology.yaml", "\u{feff}---\n")]).config.unwrap();
+        assert_eq!(config.extension(&TOPOLOGY_YAML).unwrap().text, "---\n");
     }
 
     #[test]

@@ -106,7 +106,12 @@ impl<'a> Library<'a> {
             findings.refuse(Outcome::Kept, at, format!("cannot read: {why}"), "this host does not use it")
         });
         let text = read.ok().flatten()?;
-        self.keep(&path, &text, at, findings).then_some(ExtensionFile { extension, path, text })
+        if !self.keep(&path, &text, at, findings) {
+            return None;
+        }
+        // Older releases have stored these files with their byte order mark.
+        let text = text.trim_start_matches('\u{feff}').to_owned();
+        Some(ExtensionFile { extension, path, text })
     }
 
     /// Reads and returns the files that `extensions` include. An extension never makes a version invalid, so faults are
@@ -149,7 +154,7 @@ impl<'a> Library<'a> {
     fn expand_extension(&mut self, file: &ExtensionFile, findings: &mut Findings) -> Vec<Vec<Pair>> {
         let index = findings.open(&file.path);
         let mut lines = Vec::new();
-        self.expand(file.without_mark(), index, &mut vec![file.path.clone()], &mut lines, findings);
+        self.expand(&file.text, index, &mut vec![file.path.clone()], &mut lines, findings);
         lines
     }
 

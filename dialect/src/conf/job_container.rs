@@ -89,7 +89,7 @@ impl JobContainerFile {
         let (mut file, mut findings) = (Self::default(), Findings::default());
         file.is_yaml = *source.extension == NAMESPACE_YAML;
         let lines = if file.is_yaml {
-            let translation = namespace_yaml::translate(source.without_mark())?;
+            let translation = namespace_yaml::translate(&source.text)?;
             file.left_out.extend(translation.left_out);
             translation.lines
         } else {
@@ -206,7 +206,7 @@ mod tests {
 
     #[test]
     fn the_line_of_a_node_wins_over_global_keys() {
-        let text = "\u{feff}NodeName=n[2-3] Dirs=/var/tmp/\r\nbasepath=/s/%h/%n # all\r\nNodeName=n3 BasePath=none\r\n";
+        let text = "NodeName=n[2-3] Dirs=/var/tmp/\r\nbasepath=/s/%h/%n # all\r\nNodeName=n3 BasePath=none\r\n";
         let of = |name| parse(text).unwrap().of_node(name, "h");
         let shown = ["n1", "n2", "n3"].map(|name| of(name).map(|it| format!("{} {}", it.base_path, it.dirs.join(","))));
         assert_eq!(shown, [Some("/s/h/n1 /tmp,/dev/shm".into()), Some("/s/h/n2 /var/tmp".into()), None]);

@@ -33,6 +33,7 @@ mod feed;
 mod fence;
 mod fence_keys;
 mod fields;
+mod file_text;
 mod fingerprint;
 mod globals;
 mod gres;
@@ -100,6 +101,7 @@ pub use energy::{ACCT_GATHER_CONF, ENERGY_PERIOD_S_MAX, EnergyConf, InletSensor}
 pub use feed::Feed;
 pub use fence::{FenceConf, FenceDevice};
 pub use fence_keys::{FENCE_KEYS, FENCE_LEVELS_MAX, FenceKey};
+pub use file_text::{check_file_text, text_of_file};
 pub use fingerprint::{MAIN_FILE, fingerprints};
 pub use gres::GresConf;
 pub use host_files::{LOCAL_KEYS, local_files, on_host};
@@ -210,8 +212,10 @@ fn parse_within(
     let lines = library.read_root(root_path, &mut findings);
     let config =
         lines.map(|lines| read_all(scope, &mut library, Lines::sort(lines).with(changed, dynamic), &mut findings));
+    let mut files = library.into_files();
+    file_text::report(&mut files, source.is_on_disk(), &mut findings);
     let (config, partial) = if findings.has_errors() { (None, config) } else { (config, None) };
-    Parsed { config, partial, diagnostics: findings.into_list(), files: library.into_files() }
+    Parsed { config, partial, diagnostics: findings.into_list(), files }
 }
 
 fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings: &mut Findings) -> Config {

@@ -155,8 +155,7 @@ mod tests {
 
     #[test]
     fn the_first_line_of_a_nodes_feature_counts() {
-        let text =
-            "\u{feff}nodename=n[1-2] Feature=mig=on Helper=/a\r\nFeature=b,mig=on Helper=/b\r\nAllowUserBoot=ann,7";
+        let text = "nodename=n[1-2] Feature=mig=on Helper=/a\r\nFeature=b,mig=on Helper=/b\r\nAllowUserBoot=ann,7";
         let all = parse(text).unwrap();
         let of =
             |node| all.of_node(node).iter().map(|(name, line)| format!("{name}{} ", line.helper)).collect::<String>();

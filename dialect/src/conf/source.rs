@@ -27,6 +27,11 @@ pub trait Source {
     fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
         Ok(self.read(path).ok())
     }
+
+    /// Whether these are a host's own files, which the host uses without the checks of a new version.
+    fn is_on_disk(&self) -> bool {
+        false
+    }
 }
 
 impl<F: Fn(&str) -> Result<String, String>> Source for F {

@@ -96,7 +96,6 @@ struct BlockEntry {
 
 /// `Err`: the first fault.
 pub(super) fn parse(text: &str) -> Result<TopologyFile, String> {
-    let text = text.trim_start_matches('\u{feff}');
     let entries = serde_saphyr::from_str::<Option<Vec<Entry>>>(text).map_err(|why| why.without_snippet().to_string());
     match entries.and_then(|entries| topologies(&entries.unwrap_or_default())) {
         Ok(list) => Ok(TopologyFile { list, ..TopologyFile::default() }),
@@ -107,7 +106,6 @@ pub(super) fn parse(text: &str) -> Result<TopologyFile, String> {
 
 /// The line and the column of the fault that [`parse`] reports. `None`: it has no single place.
 pub(super) fn place_of_fault(text: &str) -> Option<(u32, u32)> {
-    let text = text.trim_start_matches('\u{feff}');
     let why = serde_saphyr::from_str::<Option<Vec<Entry>>>(text).err().filter(|_| converted(text).is_none())?;
     let place = why.location()?;
     Some((place.line().try_into().ok()?, place.column().try_into().ok()?))
@@ -213,8 +211,7 @@ mod tests {
     #[test]
     fn a_file_may_be_empty_or_saved_on_windows() {
         assert_eq!(["", "# none\n", "---\n"].map(|text| parse(text).unwrap().list.len()), [0; 3]);
-        let text =
-            "\u{feff}---\r\n- topology: t\r\n  block:\r\n    blocks:\r\n    - block: 1\r\n      nodes: n[1-2]\r\n";
+        let text = "---\r\n- topology: t\r\n  block:\r\n    blocks:\r\n    - block: 1\r\n      nodes: n[1-2]\r\n";
         assert_eq!(parse(text).unwrap().list[0].conf.block_sizes, [2]);
     }
 

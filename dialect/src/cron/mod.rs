@@ -4,4 +4,4 @@ mod schedule;
 mod table;
 
 pub use schedule::Schedule;
-pub use table::{ENTRIES_MAX, Entry, LineError, TEXT_BYTES_MAX, disable, entries};
+pub use table::{ENTRIES_MAX, Entry, LineError, TEXT_BYTES_MAX, disable, entries, is_in_comment};

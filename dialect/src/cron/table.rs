@@ -61,6 +61,11 @@ pub fn entries(text: &str) -> Result<Vec<Entry>, LineError> {
     Ok(all)
 }
 
+/// The [comment rule](crate::text::CommentRule) of a crontab. A line of `#SCRON` has options, and is no comment.
+pub fn is_in_comment(before: &str) -> bool {
+    crate::text::after_hash_word(before.trim_start().trim_prefix("#SCRON"))
+}
+
 /// Turns an entry and its options into comments. Variables between them stay.
 #[must_use]
 pub fn disable(text: &str, lines: &RangeInclusive<u32>) -> String {
@@ -106,6 +111,12 @@ mod tests {
     #[test]
     fn a_word_for_the_time_is_kept_in_lower_case() {
         assert_eq!(entries("@DAILY /x\n").unwrap()[0].schedule, "@daily");
+    }
+
+    #[test]
+    fn options_and_commands_are_no_comments() {
+        let lines = ["# a", "#SCRON -J a # b", "@daily x # a", "#SCRON -J a", "@daily echo '#"];
+        assert_eq!(lines.map(is_in_comment), [true, true, true, false, false]);
     }
 
     #[test]

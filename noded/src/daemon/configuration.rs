@@ -402,6 +402,10 @@ impl conf::Source for Disk {
     fn read_if_present(&self, path: &str) -> Result<Option<String>, String> {
         muster_channel::read_optional_configuration(path).map_err(|why| why.to_string())
     }
+
+    fn is_on_disk(&self) -> bool {
+        true
+    }
 }
 
 /// Reads this host's own files.

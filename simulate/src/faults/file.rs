@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::hostlist;
+use muster_dialect::text::{NOT_TEXT, has_bad_byte};
 use thiserror::Error;
 
-use crate::sheet::{DecimalMark, cells, has_values, is_error_value, is_same_name};
+use crate::sheet::{DecimalMark, cells, has_values, is_same_name};
 use crate::warnings::Warnings;
 
 /// A node with a fault of these classes falls silent. With any other class it answers, and its tasks fail.
@@ -138,10 +139,9 @@ impl Reader {
     fn read_line(&mut self, line: usize, text: &str) -> Result<(), String> {
         let row = cells(text, self.separator);
         let cell = |at: usize| row.get(at).copied().unwrap_or_default();
-        let is_broken_row = row.len() > 1 && is_error_value(cell(0));
-        if begins_as_comment(text) && !is_broken_row {
-            // The first column may have numbers of tickets, such as #12.
-            if [self.start, self.end].into_iter().all(|at| DecimalMark::Point.read(cell(at)).is_some()) {
+        if begins_as_comment(text) {
+            // The first column may have the number of a ticket, such as #12, or a spreadsheet's error, such as #N/A.
+            if [self.start, self.end].into_iter().any(|at| DecimalMark::Point.read(cell(at)).is_some()) {
                 self.warnings.add(line, "the row", text, "begins with #, so it is left out as a comment");
             }
             return Ok(());
@@ -156,7 +156,7 @@ impl Reader {
         if end_s < start_s || names.is_empty() {
             return Err("a fault needs a node, and cannot end before its start".to_owned());
         }
-        let class = without_error("class", self.class.map_or("", cell))?;
+        let class = checked_name("class", self.class.map_or("", cell))?;
         let is_silent = SILENT_CLASSES.iter().any(|silent| is_same_name(silent, class));
         for name in names {
             let next = self.numbers.len() as u32;
@@ -180,7 +180,7 @@ impl Reader {
     }
 
     fn node_names(&mut self, line: usize, text: &str) -> Result<Vec<String>, String> {
-        let text = without_error("node", text)?;
+        let text = checked_name("node", text)?;
         if text.is_empty() || text.contains(['[', ',']) {
             return hostlist::parse(text).map_err(|why| format!("node is {text:?}, which is no host list: {why}"));
         }
@@ -196,8 +196,11 @@ fn begins_as_comment(line: &str) -> bool {
     line.trim_start_matches([' ', '"']).starts_with('#')
 }
 
-fn without_error<'t>(column: &str, text: &'t str) -> Result<&'t str, String> {
-    if is_error_value(text) {
+fn checked_name<'t>(column: &str, text: &'t str) -> Result<&'t str, String> {
+    if has_bad_byte(text) {
+        return Err(format!("{column} {NOT_TEXT}"));
+    }
+    if text.starts_with('#') {
         return Err(format!("{column} is {text:?}, which is an error value of a spreadsheet"));
     }
     Ok(text)
@@ -222,6 +225,7 @@ mod tests {
         let error = |text| FaultTrace::read(text).unwrap_err().to_string();
         assert!(error("start_s,node\n").starts_with("the heading has no column end_s"));
         assert!(error("start_s,end_s,node\n\n1,soon,a").starts_with("line 3: end_s is \"soon\""));
+        assert!(error("start_s,end_s,node\n1,2,\u{fffd}").starts_with("line 2: node has a byte that is not UTF-8"));
         assert!(error("start_s,end_s,node\n9,1,a").contains("cannot end before its start"));
         assert_eq!(error("start_s,end_s,node\n"), "a trace needs 1 to 100000 faults");
     }
@@ -244,13 +248,14 @@ mod tests {
 
     #[test]
     fn an_error_value_of_a_spreadsheet_is_no_comment_and_no_name() {
-        for value in ["#DIV/0!", "#N/A", "#NV", "#NAME?", "#WERT!", "#####", "Err:502"] {
-            for row in [format!("{value},2,a,"), format!("1,2,{value},"), format!("1,2,a,{value}")] {
+        for value in ["#DIV/0!", "#N/A", "#####"] {
+            for row in [format!("1,{value},a,"), format!("1,2,{value},"), format!("1,2,a,{value}")] {
                 let error = FaultTrace::read(&format!("start_s,end_s,node,class\n1,2,a,\n{row}")).unwrap_err();
                 assert!(error.to_string().starts_with("line 3: ") && error.to_string().contains(value), "{error}");
             }
+            assert!(trace_of(&format!("1;2;a\n{value};2;a")).warnings[0].ends_with("left out as a comment"));
         }
-        assert_eq!(trace_of("#####\n# Note!; x\n#TODO; x\n#5;6;b\n1;2;a"), trace_of("1;2;a"));
+        assert_eq!(trace_of("#####\n# Note!; x\n#TODO; x\n1;2;a"), trace_of("1;2;a"));
     }
 
     #[test]

@@ -110,7 +110,6 @@ pub enum TraceError {
 impl Trace {
     /// Reads either format. `sacct -P` begins with the names of its columns, and has times of `zone`.
     pub fn read(text: &str, zone: &TimeZone) -> Result<Self, TraceError> {
-        let text = text.trim_start_matches('\u{feff}');
         let mut warnings = Warnings::default();
         let (mut jobs, left_out) =
             if is_table(text) { sacct::read(text, zone, &mut warnings)? } else { swf::read(text, &mut warnings)? };

@@ -1,17 +1,20 @@
 //! One row of `sacct -P`, and the job in it. Each value is understood, or a warning names it.
 
 use jiff::tz::TimeZone;
+use muster_dialect::text::{NOT_TEXT, has_bad_byte};
 use muster_dialect::time;
 use muster_model::resources::UNLIMITED;
 
 use super::{TraceError, TraceJob, date, resources};
-use crate::sheet::{DecimalMark, cells, is_error_value, is_same_name};
+use crate::sheet::{DecimalMark, cells, is_same_name};
 use crate::warnings::Warnings;
 
 pub(super) const ELAPSED: [&str; 2] = ["ElapsedRaw", "Elapsed"];
 pub(super) const CPUS: [&str; 5] = ["AllocCPUS", "NCPUS", "AllocTRES", "ReqCPUS", "ReqTRES"];
 /// Columns that users fill, so they can contain the delimiter.
 const FREE_TEXTS: [&str; 6] = ["JobName", "Comment", "AdminComment", "Constraints", "WorkDir", "SubmitLine"];
+/// Columns with names, by which jobs are told apart or get their resources.
+const NAMES: [&str; 8] = ["Cluster", "Partition", "Account", "User", "QOS", "Licenses", "ReqTRES", "AllocTRES"];
 /// Columns that have changed the waits on the real cluster. Only old versions of Slurm have the last two.
 const NOT_SIMULATED: [&str; 5] = ["Constraints", "Reservation", "SegmentSize", "ReqGRES", "AllocGRES"];
 /// Seconds by which a job that is killed at its limit can outlast it: the period of the check, and `KillWait`.
@@ -73,6 +76,16 @@ impl<'l> Columns<'l> {
                 ),
             )),
         }
+    }
+
+    /// Two names that differ only in bytes that were no text would count as one.
+    pub(super) fn check_names(&self, line: usize, cells: &[&str]) -> Result<(), TraceError> {
+        for column in NAMES {
+            if self.first(cells, &[column]).is_some_and(|cell| has_bad_byte(cell.text)) {
+                return Err(TraceError::Line(line, format!("{column} {NOT_TEXT}")));
+            }
+        }
+        Ok(())
     }
 
     /// The value of the first of these columns that has one.
@@ -209,7 +222,7 @@ impl<'l> Row<'_, 'l> {
 
     fn name(&mut self, column: &'static str) -> String {
         let Some(cell) = self.first(&[column]) else { return String::new() };
-        if is_error_value(cell.text) {
+        if cell.text.starts_with('#') {
             self.warn(cell, "is an error value of a spreadsheet, and is ignored");
             return String::new();
         }

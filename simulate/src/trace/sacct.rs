@@ -6,7 +6,7 @@ use jiff::tz::TimeZone;
 
 use super::row::{CPUS, Columns, ELAPSED, Row};
 use super::{TraceError, TraceJob, lines};
-use crate::sheet::has_values;
+use crate::sheet::{has_values, is_same_name};
 use crate::warnings::Warnings;
 
 const ID: [&str; 2] = ["JobID", "JobIDRaw"];
@@ -19,10 +19,11 @@ pub(super) fn read(text: &str, zone: &TimeZone, warnings: &mut Warnings) -> Resu
     columns.need(&ELAPSED)?;
     columns.need(&CPUS)?;
     // Outputs that were joined have the heading again.
-    let rows = rows.filter(|(_, line)| line.trim_start_matches('\u{feff}').trim() != heading.trim());
+    let rows = rows.filter(|(_, line)| !is_same_name(line, heading));
     let mut jobs = Jobs { ids: job_ids(&columns, rows.clone())?, ..Jobs::default() };
     for (line, text) in rows {
         let cells = columns.split(line, text)?;
+        columns.check_names(line, &cells)?;
         jobs.add(&mut Row { columns: &columns, line, cells, warnings }, zone);
     }
     Ok((jobs.list, jobs.left_out))
@@ -155,6 +156,13 @@ mod tests {
         assert_eq!(trace.jobs[1], job);
         assert_eq!((trace.jobs[0].run_s, trace.jobs[0].limit_s), (100, Some(UNLIMITED)));
         assert!(!trace.lacks_limits());
+    }
+
+    #[test]
+    fn only_a_column_that_is_not_used_may_have_a_byte_that_was_no_text() {
+        let with = |column: &str| trace_of(&format!("{column}|Submit|Elapsed|NCPUS\nm\u{fffd}ller|1000|01:00|8\n"));
+        assert!(with("JobName").is_ok());
+        assert!(with("User").unwrap_err().to_string().starts_with("line 2: User has a byte that is not UTF-8"));
     }
 
     #[test]

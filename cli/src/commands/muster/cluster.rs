@@ -154,6 +154,9 @@ fn store(reach: &Reach, name: &str, entry: Option<&ListedCluster>) -> Result<(),
     let own_path = list_path(&[(Site::path(), String::new())]);
     let own = muster_channel::read_optional_configuration(&own_path)
         .map_err(|why| format!("{own_path}: {}", os_error(&why)))?;
+    if let Some(text) = &own {
+        muster_dialect::conf::check_file_text(&own_path, text).map_err(|why| format!("{own_path}: {why}"))?;
+    }
     let own = own.map_or_else(|| Ok(list.clone()), |text| clusters::replace(&text, name, entry))?;
     let path = list_path(&files);
     files.retain(|(known, _)| *known != path);

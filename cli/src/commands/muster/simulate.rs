@@ -5,7 +5,7 @@ use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::thread;
 use std::time::Duration;
 
-use muster_channel::{OddBytes, read_text, time_zone};
+use muster_channel::{read_text, time_zone};
 use muster_proto::durable::{ConfigFile, ConfigFiles};
 use muster_simulate::{Progress, Report, Setting, Trace, page, simulate_all, table, unmatched_names};
 
@@ -130,7 +130,7 @@ pub(super) fn warn(path: &str, warnings: &[String]) {
 }
 
 pub(super) fn text_of(path: &str) -> Result<String, String> {
-    let read = |from: &mut dyn Read| read_text(from, TRACE_BYTES_MAX, OddBytes::Anywhere);
+    let read = |from: &mut dyn Read| read_text(from, TRACE_BYTES_MAX, muster_dialect::text::anywhere);
     let text = match path {
         "-" => read(&mut io::stdin()),
         _ => std::fs::File::open(path).and_then(|mut file| read(&mut file)),

@@ -45,7 +45,7 @@ fn malformed(control: &Control, list: &str, error: &HostlistError) -> u8 {
 pub(super) fn folded(control: &Control, text: Option<&str>, sorted: bool) -> u8 {
     let Some(text) = text else { return control.fail("invalid encode argument") };
     let list = if text.contains('/') {
-        match muster_channel::read_text_file(text, muster_channel::OddBytes::InComments) {
+        match muster_channel::read_text_file(text, muster_dialect::text::after_hash) {
             Ok(list) => list.split_whitespace().collect::<Vec<_>>().join(","),
             Err(error) => return control.fail(&format!("error: cannot read {text}: {error}")),
         }

@@ -38,8 +38,8 @@ pub(super) fn run(crontab: &Crontab) -> Result<(), u8> {
 
 /// Returns the path of a new file that only this user can read.
 fn temporary(text: &str) -> io::Result<String> {
-    let (file, path) = nix::unistd::mkstemp(&std::env::temp_dir().join("scrontab-XXXXXX"))?;
-    std::fs::File::from(file).write_all(text.as_bytes())?;
+    let (mut file, path) = tempfile::Builder::new().prefix("scrontab-").tempfile()?.keep()?;
+    file.write_all(text.as_bytes())?;
     Ok(path.to_string_lossy().into_owned())
 }
 

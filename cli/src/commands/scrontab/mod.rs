@@ -5,7 +5,7 @@ mod jobs;
 
 use std::io::Read;
 
-use muster_channel::{OddBytes, read_text};
+use muster_channel::read_text;
 use muster_dialect::cron::TEXT_BYTES_MAX;
 use muster_dialect::options::Table;
 use muster_dialect::options::tables::SCRONTAB;
@@ -97,7 +97,7 @@ fn has_piped_input() -> bool {
 
 /// `-` is standard input.
 fn read(path: &str, reporter: Reporter) -> Result<String, u8> {
-    let read = |from: &mut dyn Read| read_text(from, TEXT_BYTES_MAX, OddBytes::InComments);
+    let read = |from: &mut dyn Read| read_text(from, TEXT_BYTES_MAX, muster_dialect::cron::is_in_comment);
     let text = match path {
         "-" => read(&mut std::io::stdin()),
         path => std::fs::File::open(path).and_then(|mut file| read(&mut file)),

@@ -1,6 +1,7 @@
 //! `cli_filter/user_defaults`: the lines `[command:cluster:]option=value` of `~/.slurm/defaults`.
 
 use muster_dialect::conf::Source;
+use muster_dialect::text::{NOT_TEXT, has_bad_byte};
 use nix::unistd::{User, getuid};
 
 use super::spelling::is_option;
@@ -16,13 +17,16 @@ pub(super) fn read(cluster: &str, reporter: Reporter) -> Vec<(String, String)> {
         let read = of_line(line.trim(), reporter.program, cluster);
         read.inspect_err(|why| reporter.error(&format!("{path}:{number}: {why}"))).ok()?
     };
-    (1..).zip(text.trim_start_matches('\u{feff}').lines()).filter_map(default).collect()
+    (1..).zip(text.lines()).filter_map(default).collect()
 }
 
 fn of_line(line: &str, command: &str, cluster: &str) -> Result<Option<(String, String)>, String> {
     const FORM: &str = "expected option=value or command:cluster:option=value";
     if line.is_empty() || line.starts_with('#') {
         return Ok(None);
+    }
+    if has_bad_byte(line) {
+        return Err(format!("the line {NOT_TEXT}"));
     }
     let (key, value) = line.split_once('=').ok_or(FORM)?;
     let means = |pattern: &str, name| pattern == "*" || pattern.eq_ignore_ascii_case(name);

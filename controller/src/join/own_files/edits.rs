@@ -197,7 +197,7 @@ fn digest_in(version: &ConfigFiles, own: &ConfigFiles, path: &str) -> Option<Str
 /// Lines with only a comment do not count, because templates put dates there.
 fn digest_of(text: &str) -> String {
     let mut digest = Sha256::new();
-    for line in text.trim_start_matches('\u{feff}').lines().map(str::trim_end) {
+    for line in text.lines().map(str::trim_end) {
         if !line.is_empty() && !line.trim_start().starts_with('#') {
             digest.update(line);
             digest.update("\n");

@@ -130,8 +130,8 @@ pub(super) fn other_file(name: &str, folder: &Path, config: &Config) -> Vec<Verd
     let mut next = 0;
     while let Some(path) = paths.get(next).cloned() {
         next += 1;
-        let text = match fs::read(folder.join(&path)) {
-            Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+        let text = match muster_channel::read_configuration(folder.join(&path)) {
+            Ok(text) => text,
             Err(why) => {
                 let remark = format!("cannot read it: {}", os_error(&why));
                 verdicts.push(Verdict { effect: Effect::Error, file: path, remark, what: String::new() });
@@ -212,7 +212,7 @@ fn store_copy(site: &Site, home: &Home) -> io::Result<()> {
     for (name, text) in private {
         let path = home.conf_copy().with_file_name(name);
         path.parent().map_or(Ok(()), fs::create_dir_all)?;
-        replace_file(&path, &text, 0o600, owner)?;
+        replace_file(&path, muster_dialect::raw::bytes(&text), 0o600, owner)?;
     }
     Ok(())
 }

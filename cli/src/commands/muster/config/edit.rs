@@ -1,8 +1,8 @@
 //! `muster config edit`: one file of the active version, in the user's editor.
 
-use std::fs::{self, DirBuilder};
+use std::fs::{self, Permissions};
 use std::io::{self, IsTerminal};
-use std::os::unix::fs::DirBuilderExt;
+use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -19,9 +19,7 @@ pub(super) async fn run(reach: &Reach, name: Option<&str>, why: Option<String>) 
     let base = in_force(reach).await?;
     let mut files = texts(&base);
     let index = find(&mut files, name)?;
-    let directory =
-        std::env::temp_dir().join(format!("muster-config-{}", hex::encode(&reach.platform.random.id()[..6])));
-    let draft = write_draft(&directory, &files[index]).map_err(|why| failed(&directory, &why))?;
+    let (directory, draft) = write_draft(&files[index]).map_err(|why| failed(&std::env::temp_dir(), &why))?;
     let applied = match edit(&draft, files, index) {
         Ok(Some(files)) => {
             let why = why.unwrap_or_else(|| "muster config edit".to_owned());
@@ -62,11 +60,13 @@ fn find(files: &mut Files, name: Option<&str>) -> Result<usize, Refusal> {
     }
 }
 
-/// In a new directory that only this user can enter.
-fn write_draft(directory: &Path, (path, text): &(String, String)) -> io::Result<PathBuf> {
-    DirBuilder::new().mode(0o700).create(directory)?;
+/// Returns a new directory that only this user can enter, and the file in it.
+fn write_draft((path, text): &(String, String)) -> io::Result<(PathBuf, PathBuf)> {
+    let private = Permissions::from_mode(0o700);
+    let directory = tempfile::Builder::new().prefix("muster-config-").permissions(private).tempdir()?.keep();
     let draft = directory.join(file_name(path));
-    fs::write(&draft, text).map(|()| draft)
+    fs::write(&draft, muster_dialect::raw::bytes(text))?;
+    Ok((directory, draft))
 }
 
 /// Runs the editor until the files have no errors. `None`: the user has changed nothing.

@@ -39,7 +39,7 @@ pub(super) async fn show(reach: &Reach, version: Option<&str>) -> Result<u8, Ref
     };
     let each = files.iter().map(|(path, text)| format!("# {path}\n{}\n", text.trim_end()));
     let text = each.collect::<Vec<_>>().join("\n");
-    Ok(u8::from(!file_to_stdout(text.as_bytes())))
+    Ok(u8::from(!file_to_stdout(&muster_dialect::raw::bytes(&text))))
 }
 
 pub(super) async fn diff(reach: &Reach, old: &str, new: &str) -> Result<u8, Refusal> {

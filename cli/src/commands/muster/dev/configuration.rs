@@ -34,7 +34,7 @@ pub(super) fn check(options: &Options, root: &Path) -> Result<(), String> {
         if path == main_file {
             return Ok(slurm_conf(options, &cluster, root));
         }
-        std::fs::read_to_string(path).map_err(|error| os_error(&error))
+        muster_channel::read_configuration(path).map_err(|error| os_error(&error))
     };
     match conf::parse(&read, &main_file).diagnostics.iter().find(|found| found.severity == conf::Severity::Error) {
         Some(error) => Err(format!("--set: {}", error.message)),

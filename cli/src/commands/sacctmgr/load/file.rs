@@ -48,6 +48,11 @@ pub(super) fn lines(text: &str) -> Result<Vec<Line>, Stop> {
     numbered.filter(is_text).map(read).collect()
 }
 
+/// The [comment rule](muster_dialect::text::CommentRule) of a flat file: a further character would be in no part.
+pub(super) fn is_in_comment(before: &str) -> bool {
+    parts(before).is_some_and(|own| parts(&format!("{before}x")) == Some(own))
+}
+
 fn misformed(line: &str, number: usize) -> Stop {
     Stop::error(format!(" Misformatted line({number}): {line}"))
 }
@@ -97,6 +102,12 @@ mod tests {
         let options: Vec<&str> = account.options.iter().map(Word::value).collect();
         assert_eq!(options, ["A: B", "gres/gpu:a100=2"]);
         assert_eq!((user.title, &user.name[..], user.options.len()), (Title::User, "bob", 0));
+    }
+
+    #[test]
+    fn a_hash_between_quotes_begins_no_comment() {
+        let lines = ["# it's", "User - 'a' # b", "User - a#", "User - a", "Account - a:Description='b # c"];
+        assert_eq!(lines.map(is_in_comment), [true, true, true, false, false]);
     }
 
     #[test]

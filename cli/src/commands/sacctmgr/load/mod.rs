@@ -37,7 +37,7 @@ pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
         }
     }
     let path = path.ok_or_else(|| Stop::error(" No filename given, specify one with file=''"))?;
-    let text = muster_channel::read_text_file(&path, muster_channel::OddBytes::Anywhere)
+    let text = muster_channel::read_text_file(&path, file::is_in_comment)
         .map_err(|error| Stop::error(format!(" Unable to read \"{path}\": {}", os_error(&error))))?;
     let lines = file::lines(&text)?;
     let in_file = lines.iter().find(|line| matches!(line.title, file::Title::Cluster)).map(|line| &line.name);
