@@ -5,7 +5,6 @@ mod credential;
 mod health;
 mod key_sample;
 mod munge;
-mod munge_socket;
 mod no_auth;
 mod resume_key;
 

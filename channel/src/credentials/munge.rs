@@ -1,5 +1,4 @@
-//! munge, through its own library. It is loaded at run time, so Muster can be built without it. Commands first ask munged directly
-//! (`munge_socket`), and load the library only if that fails.
+//! munge, through its own library. It is loaded at run time, so Muster can be built without it.
 //!
 //! The numbers are from `munge.h` (MUNGE 0.5): options of a context, and `munge_err_t`.
 
@@ -13,7 +12,6 @@ use libloading::Library;
 use tokio::sync::Semaphore;
 
 use super::credential::{CredentialError, Credentials};
-use super::munge_socket;
 
 /// Calls of one process that run at once. munged has two threads and a short queue, and drops calls beyond it.
 const CALLS_AT_ONCE_MAX: usize = 32;
@@ -94,24 +92,6 @@ impl Munge {
         }
     }
 
-    fn encode_by_library(&self, payload: &[u8]) -> Result<Bytes, CredentialError> {
-        let length =
-            c_int::try_from(payload.len()).map_err(|_| CredentialError::Invalid("payload too large".into()))?;
-        self.with_context(|functions, context| {
-            let mut credential = ptr::null_mut::<c_char>();
-            // SAFETY: `payload` has `length` bytes; on success `credential` is a malloc'd C string, freed here once.
-            unsafe {
-                let code = (functions.encode)(&mut credential, context, payload.as_ptr().cast(), length);
-                if code != SUCCESS || credential.is_null() {
-                    return Err(self.error(functions, code));
-                }
-                let bytes = Bytes::copy_from_slice(CStr::from_ptr(credential).to_bytes());
-                (functions.free)(credential.cast());
-                Ok(bytes)
-            }
-        })
-    }
-
     fn decode_in(
         &self,
         functions: &Functions,
@@ -152,11 +132,21 @@ impl Munge {
 
 impl Credentials for Munge {
     fn wrap(&self, payload: &[u8]) -> Result<Bytes, CredentialError> {
-        let socket = self.socket_path.as_deref().unwrap_or(Path::new(munge_socket::DEFAULT_SOCKET));
-        match self.is_command.then(|| munge_socket::encode(socket, payload)).flatten() {
-            Some(credential) => Ok(credential),
-            None => self.encode_by_library(payload),
-        }
+        let length =
+            c_int::try_from(payload.len()).map_err(|_| CredentialError::Invalid("payload too large".into()))?;
+        self.with_context(|functions, context| {
+            let mut credential = ptr::null_mut::<c_char>();
+            // SAFETY: `payload` has `length` bytes; on success `credential` is a malloc'd C string, freed here once.
+            unsafe {
+                let code = (functions.encode)(&mut credential, context, payload.as_ptr().cast(), length);
+                if code != SUCCESS || credential.is_null() {
+                    return Err(self.error(functions, code));
+                }
+                let bytes = Bytes::copy_from_slice(CStr::from_ptr(credential).to_bytes());
+                (functions.free)(credential.cast());
+                Ok(bytes)
+            }
+        })
     }
 
     fn unwrap(&self, credential: &[u8]) -> Result<(Vec<u8>, u32, u32), CredentialError> {
