@@ -21,13 +21,14 @@
 //! May wait: daemons use this folder before they serve, or in a lane.
 
 use std::fs::{self, File, OpenOptions, Permissions};
-use std::io::{self, Write};
-use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, fchown, lchown};
+use std::io;
+use std::os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt, lchown};
 use std::path::{Component, Path, PathBuf};
 
 use muster_proto::format::{self, FORMAT, FORMAT_FILE};
 
 use crate::peers::identity::Role;
+use crate::replace::{about, replace_file};
 
 const HOME: &str = "/var/lib/muster";
 /// The slurm.conf of a site that keeps its own files.
@@ -240,35 +241,6 @@ impl Home {
     }
 }
 
-/// Replaces a file as a whole, unless it has this text. Returns whether it was written. `owner` is for root.
-///
-/// # Errors
-/// It cannot be written. The error names the file.
-pub fn replace_file(path: &Path, text: impl AsRef<[u8]>, mode: u32, owner: Option<u32>) -> io::Result<bool> {
-    let text = text.as_ref();
-    let has_length = fs::symlink_metadata(path).is_ok_and(|old| old.is_file() && old.len() == text.len() as u64);
-    if has_length && fs::read(path).is_ok_and(|old| old == text) {
-        return Ok(false);
-    }
-    let fresh = path.with_extension(format!("new{}", std::process::id()));
-    // A file from an earlier run that was interrupted.
-    let _ = fs::remove_file(&fresh);
-    let write = || {
-        let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(&fresh)?;
-        file.write_all(text)?;
-        file.set_permissions(Permissions::from_mode(mode))?;
-        fchown(&file, owner, None)?;
-        file.sync_all()?;
-        // A script cannot be run while it is open for writing.
-        drop(file);
-        fs::rename(&fresh, path)
-    };
-    write().map(|()| true).map_err(|why| {
-        let _ = fs::remove_file(&fresh);
-        about(path, why)
-    })
-}
-
 /// All users may read a new folder, whatever the umask is.
 pub(crate) fn make_folder(path: &Path) -> io::Result<()> {
     if path.is_dir() {
@@ -292,10 +264,6 @@ fn remove_others(folder: &Path, kept: &[PathBuf]) -> io::Result<bool> {
         }
     }
     Ok(removed)
-}
-
-fn about(path: &Path, why: io::Error) -> io::Error {
-    io::Error::new(why.kind(), format!("{}: {why}", path.display()))
 }
 
 #[cfg(test)]

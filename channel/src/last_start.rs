@@ -7,7 +7,7 @@ use std::path::Path;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use crate::home::replace_file;
+use crate::replace::replace_file;
 
 /// Records a setting with which the daemon has started.
 pub fn record(file: &Path, setting: &impl Serialize) {

@@ -27,6 +27,7 @@ mod names;
 mod network;
 mod peers;
 mod platform;
+mod replace;
 mod server;
 mod slurm_key;
 mod symlinks;
@@ -54,7 +55,7 @@ pub use descriptors::close_on_exec;
 pub use early_signals::EarlySignals;
 pub use files::{open_with_directories, read_configuration, read_optional_configuration, read_text, read_text_file};
 pub use groups::{group_id, group_name};
-pub use home::{Home, INSIDE_VARIABLE, SITE_CONF, inside_folder, replace_file};
+pub use home::{Home, INSIDE_VARIABLE, SITE_CONF, inside_folder};
 pub use names::{Names, controller_audience};
 pub use network::{
     AllAddresses, BoxFuture, BoxStream, Handover, Listener, Net, RELAY_MESSAGE_BYTES_MAX, RelayFrames, Tcp, Tunnel,
@@ -62,6 +63,7 @@ pub use network::{
 };
 pub use peers::peer::Peer;
 pub use platform::{FreeMemory, Platform, Random, WallClock};
+pub use replace::{draft_of, put_in_place, replace_file};
 pub use server::{PortKind, divert_relays, serve, serve_for};
 pub use slurm_key::{DaemonAuth, KeyClient, KeyFiles, RunFolder};
 pub use symlinks::link_flags;

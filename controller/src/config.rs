@@ -2,8 +2,8 @@
 //!
 //! A running controller follows only the replicated version, whatever its host's files say.
 
-use std::fs::{File, OpenOptions};
-use std::io::{Read, Write};
+use std::fs::OpenOptions;
+use std::io::Read;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 
@@ -88,11 +88,8 @@ pub(crate) fn store(state_dir: &Path, version: u64, files: &ConfigFiles) -> std:
     if stored(state_dir).is_some_and(|(known, _)| known >= version) {
         return Ok(());
     }
-    let fresh = state_dir.join(COPY).with_extension("new");
-    let mut file = File::create(&fresh)?;
-    file.write_all(&ConfigRow { version, files: Some(files.clone()), ..ConfigRow::default() }.encode_to_vec())?;
-    file.sync_all()?;
-    std::fs::rename(fresh, state_dir.join(COPY))
+    let row = ConfigRow { version, files: Some(files.clone()), ..ConfigRow::default() };
+    muster_channel::replace_file(&state_dir.join(COPY), row.encode_to_vec(), 0o600, None).map(drop)
 }
 
 #[cfg(test)]

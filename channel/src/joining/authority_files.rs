@@ -7,8 +7,9 @@ use muster_proto::durable::{AuthorityStage, Trust};
 
 use super::error::JoinError;
 use super::keys::{lock_controller_files, sign_controller};
-use crate::home::{Home, make_folder, replace_file};
+use crate::home::{Home, make_folder};
 use crate::peers::identity::{KeyId, Role};
+use crate::replace::replace_file;
 use crate::tls::{Addresses, Authority, Certificate, IssueError, Key, TrustFile};
 
 /// What [`install_trust`] has reached.

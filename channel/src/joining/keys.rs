@@ -6,8 +6,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use muster_proto::wire::Enrolled;
 
 use super::error::JoinError;
-use crate::home::{Home, make_folder, replace_file};
+use crate::home::{Home, make_folder};
 use crate::peers::identity::{Identity, Role};
+use crate::replace::replace_file;
 use crate::tls::Addresses;
 use crate::tls::{AUTHORITY_DAYS, Authority, Certificate, DAY_S, Key, MEMBER_DAYS};
 

@@ -9,7 +9,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use super::site::TlsSite;
-use crate::home::{Home, replace_file};
+use crate::home::Home;
+use crate::replace::replace_file;
 
 /// A file with the name of the cluster.
 #[derive(Clone, Debug)]

@@ -19,9 +19,9 @@ use super::marker::TlsMarker;
 use super::material::Tls;
 use super::site::TlsSite;
 use crate::credentials::{Credentials, NoAuth};
-use crate::home::replace_file;
 use crate::peers::identity::Role;
 use crate::platform::Platform;
+use crate::replace::replace_file;
 use crate::slurm_key::{DaemonAuth, KeyFiles, RunFolder};
 
 const AUTH_NONE: &str = "auth/none";

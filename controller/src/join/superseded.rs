@@ -1,8 +1,7 @@
 //! A controller that hears of a newer generation of its cluster ends, and does not start again with that store. With
 //! another one of the old generation it could be a majority, and accept jobs that never run.
 
-use std::fs::File;
-use std::io::{self, Write};
+use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -73,12 +72,7 @@ fn read_marker(path: &Path) -> io::Result<Option<u64>> {
 
 /// Blocks: it writes the file.
 fn write_marker(directory: &Path, generation: u64) -> io::Result<()> {
-    let next = directory.join(MARKER).with_extension("new");
-    let mut file = File::create(&next)?;
-    writeln!(file, "{generation}")?;
-    file.sync_all()?;
-    std::fs::rename(next, directory.join(MARKER))?;
-    File::open(directory)?.sync_all()
+    muster_channel::replace_file(&directory.join(MARKER), format!("{generation}\n"), 0o600, None).map(drop)
 }
 
 fn reason(own: &Identity, newer: u64) -> String {

@@ -14,6 +14,7 @@ use jiff::tz::Offset;
 use muster_proto::wire::SnapshotFile;
 use muster_raft_store::{Room, snapshot_cluster_id};
 use nix::fcntl::OFlag;
+use tempfile::{NamedTempFile, TempPath};
 
 const TIME_FORMAT: &str = "%Y%m%dT%H%M%SZ.snapshot";
 /// Synced after this many bytes. If all were written back at once, the log on the same disk would have to wait.
@@ -29,8 +30,7 @@ pub(super) struct Folder {
 
 /// A snapshot that is being written. It is deleted unless it is finished.
 pub(super) struct PartFile {
-    file: File,
-    path: PathBuf,
+    draft: NamedTempFile,
     unsynced: usize,
 }
 
@@ -69,7 +69,7 @@ impl Folder {
         // A controller that was killed has left it.
         let _ = fs::remove_file(&path);
         let file = File::options().write(true).create_new(true).mode(0o600).open(&path)?;
-        Ok(PartFile { file, path, unsynced: 0 })
+        Ok(PartFile { draft: NamedTempFile::from_parts(file, TempPath::try_from_path(path)?), unsynced: 0 })
     }
 
     /// Gives the file its name. Only then are the oldest ones deleted, so that `count` are left.
@@ -80,9 +80,7 @@ impl Folder {
             let why = format!("{} exists, and is no snapshot of this cluster", path.display());
             return Err(io::Error::new(io::ErrorKind::AlreadyExists, why));
         }
-        part.file.sync_all()?;
-        fs::rename(&part.path, &path)?;
-        File::open(&self.directory)?.sync_all()?;
+        muster_channel::put_in_place(part.draft, &path)?;
         let others = self.list()?.into_iter().rev().filter(|file| Path::new(&file.path) != path);
         others.skip(count - 1).try_for_each(|file| fs::remove_file(file.path))?;
         Ok(path)
@@ -92,25 +90,18 @@ impl Folder {
 impl PartFile {
     /// The disk may be that of the state. So twice as much stays free as controllers need to accept jobs.
     pub(super) fn write(&mut self, bytes: &[u8]) -> io::Result<()> {
-        let room = Room::of_directory(&self.path)?;
+        let room = Room::of_directory(self.draft.path())?;
         if room.free_bytes < room.low_bytes * 2 + bytes.len() as u64 {
             let why =
                 format!("less than {} MiB would be free: make room, or keep fewer snapshots", room.low_bytes >> 19);
             return Err(io::Error::new(io::ErrorKind::StorageFull, why));
         }
-        self.file.write_all(bytes)?;
+        self.draft.as_file().write_all(bytes)?;
         self.unsynced += bytes.len();
         if self.unsynced >= UNSYNCED_BYTES_MAX {
             self.unsynced = 0;
-            self.file.sync_data()?;
+            self.draft.as_file().sync_data()?;
         }
         Ok(())
-    }
-}
-
-impl Drop for PartFile {
-    fn drop(&mut self) {
-        // After `finish` it has another name.
-        let _ = fs::remove_file(&self.path);
     }
 }

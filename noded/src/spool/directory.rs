@@ -1,7 +1,7 @@
 //! The spool directory: locked by one daemon, with a random identity and private secrets.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
-use std::io::{self, Read, Write};
+use std::io::{self, Read};
 use std::os::unix::fs::{DirBuilderExt, MetadataExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
@@ -129,12 +129,7 @@ fn read_or_make(path: &Path, length: usize, random: &muster_channel::Random) -> 
         return Ok(bytes);
     }
     let bytes: Vec<u8> = std::iter::repeat_with(|| random.id()).flatten().take(length).collect();
-    let fresh = path.with_extension("new");
-    let mut file = OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&fresh)?;
-    file.write_all(&bytes)?;
-    file.sync_all()?;
-    fs::rename(&fresh, path)?;
-    File::open(path.parent().unwrap_or(Path::new(".")))?.sync_all()?;
+    muster_channel::replace_file(path, &bytes, 0o600, None)?;
     Ok(bytes)
 }
 

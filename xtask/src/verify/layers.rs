@@ -37,8 +37,9 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "channel/src",
-        "tasks ← connections, descriptors, early_signals, files, groups, names, outside, symlinks, systemd, time_zone, \
-         x11 ← credentials, log, peers ← home, network ← last_start, platform, server, slurm_key ← client, tls ← joining",
+        "tasks ← connections, descriptors, early_signals, files, groups, names, outside, replace, symlinks, systemd, \
+         time_zone, x11 ← credentials, log, peers ← home, network ← last_start, platform, server, slurm_key \
+         ← client, tls ← joining",
     ),
     (
         "fields/src",

@@ -5,12 +5,11 @@
 
 use std::fs::File;
 use std::io::{self, BufWriter, IsTerminal, Seek, Write};
-use std::os::unix::fs::OpenOptionsExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use muster_channel::{CallError, Saving};
+use muster_channel::{CallError, Saving, draft_of, put_in_place};
 
 use super::command_line::{Subcommand, valued};
 use super::{REPORTER, print, restored_jobs, snapshot_lists, told, with_site};
@@ -71,28 +70,10 @@ async fn save(reach: &Reach, file: &Path) -> u8 {
     }
     // A failure does not matter: then it runs with normal priority.
     let _ = rustix::process::nice(NICE);
-    let mut beside = file.as_os_str().to_owned();
-    beside.push(format!(".{}.part", std::process::id()));
-    let beside = PathBuf::from(beside);
-    let saved = match write(reach, &beside).await {
-        Ok(index) => {
-            std::fs::rename(&beside, file).map(|()| index).map_err(|error| format!("{}: {error}", file.display()))
-        }
-        Err(why) => Err(why),
-    };
-    match saved {
+    match write(reach, file).await {
         Ok(index) => print(&format!("{}: the state as of entry {index}\n", file.display())),
-        Err(why) => {
-            let _ = std::fs::remove_file(&beside);
-            told(&why)
-        }
+        Err(why) => told(&why),
     }
-}
-
-/// The snapshot contains all users' scripts and environments, so only its owner may read it. Refuses a
-/// file of another user, and a link.
-fn create(path: &Path) -> io::Result<File> {
-    File::options().write(true).create_new(true).mode(0o600).open(path)
 }
 
 /// Why it is not whole.
@@ -105,10 +86,12 @@ enum Stopped {
 async fn write(reach: &Reach, path: &Path) -> Result<u64, String> {
     let failed = |error: io::Error| format!("{}: {error}", path.display());
     let mut saving = reach.client.save_snapshot().await.map_err(refused)?;
-    let mut file = create(path).map_err(failed)?;
+    // The snapshot contains all users' scripts and environments, so only its owner may read it.
+    let draft = draft_of(path).map_err(failed)?;
+    let mut file = draft.as_file();
     loop {
-        match write_pieces(&mut saving, &file, path).await {
-            Ok(index) => return Ok(index),
+        match write_pieces(&mut saving, file, path).await {
+            Ok(index) => return put_in_place(draft, path).map(|()| index).map_err(failed),
             Err(Stopped::Failed(why)) => return Err(why),
             Err(Stopped::BrokenOff) => {}
         }
@@ -140,7 +123,7 @@ async fn write_pieces(saving: &mut Saving, file: &File, path: &Path) -> Result<u
             unsynced = 0;
         }
         if piece.ends {
-            file.flush().and_then(|()| file.get_ref().sync_all()).map_err(failed)?;
+            file.flush().map_err(failed)?;
             return Ok(piece.index);
         }
     }
@@ -152,22 +135,4 @@ fn controller(words: &[&str]) -> u8 {
     let program = beside.filter(|path| path.exists()).unwrap_or_else(|| PathBuf::from("muster-controller"));
     let error = Command::new(&program).args(words).exec();
     told(&format!("{}: {error}. Run this on a host with the package muster-controller", program.display()))
-}
-
-#[cfg(test)]
-mod tests {
-    use std::os::unix::fs::{PermissionsExt, symlink};
-
-    use super::*;
-
-    #[test]
-    fn a_snapshot_is_written_into_no_file_that_is_there_and_through_no_link() {
-        let dir = tempfile::tempdir().unwrap();
-        let (link, victim) = (dir.path().join("link"), dir.path().join("victim"));
-        symlink(&victim, &link).unwrap();
-        assert_eq!(create(&link).unwrap_err().kind(), io::ErrorKind::AlreadyExists);
-        assert!(!victim.exists());
-        let made = create(&dir.path().join("new")).unwrap();
-        assert_eq!(made.metadata().unwrap().permissions().mode() & 0o777, 0o600);
-    }
 }

@@ -1,7 +1,7 @@
 //! Keeps the [`Record`] of this host's files in the state directory, with a line for each file.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
+use std::fs;
+use std::io;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -99,14 +99,12 @@ fn load(path: &Path) -> Option<Record> {
 
 /// Blocks: it writes the file.
 fn store(path: &Path, record: &Record) -> io::Result<()> {
-    let fresh = path.with_extension("new");
-    let mut file = File::create(&fresh)?;
+    let mut text = String::new();
     for (name, digest) in &record.bases {
-        writeln!(file, "{digest} {name}")?;
+        text += &format!("{digest} {name}\n");
     }
     for name in &record.returned {
-        writeln!(file, "{RETURNED} {name}")?;
+        text += &format!("{RETURNED} {name}\n");
     }
-    file.sync_all()?;
-    fs::rename(fresh, path)
+    muster_channel::replace_file(path, text, 0o600, None).map(drop)
 }

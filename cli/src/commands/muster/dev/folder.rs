@@ -28,15 +28,10 @@ pub(super) struct Folder {
 impl Folder {
     /// Takes the named folder if it is new, is empty or has a cluster. Without a name, creates a temporary one.
     pub(super) fn create(named: Option<&Path>) -> Result<Self, String> {
-        let temporary = std::env::temp_dir().join(format!("muster-dev-{:08x}", rand::random::<u32>()));
-        let path = named.unwrap_or(&temporary);
-        let path: PathBuf = std::path::absolute(path).map_err(failure_at(path))?.components().collect();
-        check_path(&path.to_string_lossy())?;
-        match DirBuilder::new().mode(0o700).create(&path) {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists && named.is_some() => make_private(&path),
-            created => created,
-        }
-        .map_err(failure_at(&path))?;
+        let path = match named {
+            Some(named) => take_named(named)?,
+            None => make_temporary()?,
+        };
         let lock = File::open(&path).map_err(failure_at(&path))?;
         // Other errors mean that the file system cannot lock a folder. The ports still keep a second start out.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
@@ -95,6 +90,24 @@ pub(in super::super) fn make_folder(path: &Path) -> Result<(), String> {
 pub(super) fn write(path: &Path, content: &[u8]) -> Result<(), String> {
     let file = File::options().write(true).create_new(true).mode(0o600).open(path);
     file.and_then(|mut file| file.write_all(content)).map_err(failure_at(path))
+}
+
+fn take_named(named: &Path) -> Result<PathBuf, String> {
+    let path: PathBuf = std::path::absolute(named).map_err(failure_at(named))?.components().collect();
+    check_path(&path.to_string_lossy())?;
+    let taken = match DirBuilder::new().mode(0o700).create(&path) {
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => make_private(&path),
+        created => created,
+    };
+    taken.map_err(failure_at(&path))?;
+    Ok(path)
+}
+
+fn make_temporary() -> Result<PathBuf, String> {
+    let made = tempfile::Builder::new().prefix("muster-dev-").permissions(Permissions::from_mode(0o700)).tempdir();
+    let folder = made.map_err(|why| why.to_string())?;
+    check_path(&folder.path().to_string_lossy())?;
+    Ok(folder.keep().components().collect())
 }
 
 pub(in super::super) fn check_path(path: &str) -> Result<(), String> {
