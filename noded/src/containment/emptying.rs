@@ -150,8 +150,6 @@ fn kill_failed(left: &Left) -> String {
 mod tests {
     use std::fs::File;
 
-    use rustix::fs::{FlockOperation, flock};
-
     use super::*;
     use muster_proto::durable::StepExit;
 
@@ -168,7 +166,7 @@ mod tests {
             Emptying::new(Target { marker, directories: vec![dir.path().to_owned()] }, TIMEOUT, Vec::new)
         };
         assert_eq!(emptying().tried_before, Duration::ZERO, "it saw that everything was gone");
-        flock(&lock, FlockOperation::NonBlockingLockExclusive).unwrap();
+        lock.try_lock().unwrap();
         let mut emptying = emptying();
         assert!(!emptying.round().await);
         assert_eq!(emptying.drain_reason(), Some("Kill task failed"));

@@ -11,7 +11,6 @@ use std::sync::{Mutex, MutexGuard};
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
 use tracing::warn;
 
-use super::crc::crc32;
 use super::{JournalStore, Loaded};
 
 const MAGIC: &[u8] = b"muster-node-journal 1\n";
@@ -159,7 +158,7 @@ fn encode(records: &[Vec<u8>], into: &mut Vec<u8>) -> io::Result<()> {
         let length = u32::try_from(record.len()).ok().filter(|_| record.len() <= RECORD_BYTES_MAX);
         let length = length.ok_or_else(|| io::Error::other("a journal record that is too large"))?;
         into.extend_from_slice(&length.to_le_bytes());
-        into.extend_from_slice(&crc32(record).to_le_bytes());
+        into.extend_from_slice(&crc32fast::hash(record).to_le_bytes());
         into.extend_from_slice(record);
     }
     Ok(())
@@ -187,7 +186,7 @@ fn record_at(bytes: &[u8], at: usize) -> Option<&[u8]> {
     let checksum = u32::from_le_bytes(header[4..].try_into().expect("four bytes"));
     let start = at + HEADER_BYTES;
     let record = bytes.get(start..start.checked_add(length)?)?;
-    (length <= RECORD_BYTES_MAX && crc32(record) == checksum).then_some(record)
+    (length <= RECORD_BYTES_MAX && crc32fast::hash(record) == checksum).then_some(record)
 }
 
 fn claims_to_end_before(bytes: &[u8], at: usize) -> bool {
@@ -204,6 +203,13 @@ fn sync_directory(path: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_checksum_of_a_record_is_the_crc_32_of_zlib() {
+        let mut bytes = Vec::new();
+        encode(&[b"123456789".to_vec()], &mut bytes).unwrap();
+        assert_eq!(bytes[4..8], 0xcbf4_3926_u32.to_le_bytes());
+    }
 
     fn records(texts: &[&str]) -> Vec<Vec<u8>> {
         texts.iter().map(|text| text.as_bytes().to_vec()).collect()

@@ -1,6 +1,5 @@
 //! The node's journal: records that are written before their effects.
 
-mod crc;
 mod file;
 mod memory;
 

@@ -3,8 +3,6 @@
 use std::fs::File;
 use std::time::Duration;
 
-use rustix::fs::{FlockOperation, flock};
-
 /// Tries to take the lock of the spool: for three seconds.
 const TRIES_MAX: u32 = 60;
 const PAUSE: Duration = Duration::from_millis(50);
@@ -15,7 +13,8 @@ pub(super) struct Lock(File);
 impl Lock {
     /// `None`: the file is locked, or cannot be locked.
     pub(super) fn take(file: File) -> Option<Self> {
-        flock(&file, FlockOperation::NonBlockingLockExclusive).is_ok().then(|| Self(file))
+        file.try_lock().ok()?;
+        Some(Self(file))
     }
 
     /// Like [`Self::take`], but waits a moment. A child of a killed daemon holds its lock until that child reaches exec.
@@ -33,7 +32,7 @@ impl Lock {
 impl Drop for Lock {
     /// Closing is not enough: between fork and exec, a child of another thread has a copy of the descriptor.
     fn drop(&mut self) {
-        let _ = flock(&self.0, FlockOperation::Unlock);
+        let _ = self.0.unlock();
     }
 }
 

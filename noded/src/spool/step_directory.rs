@@ -8,7 +8,6 @@ use std::path::Path;
 use muster_dialect::step::StepId;
 use muster_model::agent::StepKey;
 use prost::Message;
-use rustix::fs::{FlockOperation, flock};
 
 use super::lock::Lock;
 use super::{exit_record, paths, pmix_link, script};
@@ -23,7 +22,7 @@ pub(crate) fn create(dir: &Path, launch: &Launch) -> io::Result<File> {
     exit_record::reserve(dir)?;
     let mut options = OpenOptions::new();
     let lock = options.read(true).write(true).create(true).truncate(false).mode(0o600).open(dir.join(paths::LOCK))?;
-    flock(&lock, FlockOperation::NonBlockingLockExclusive)?;
+    lock.try_lock()?;
     Ok(lock)
 }
 

@@ -9,7 +9,6 @@ use anyhow::{Context, Result, bail, ensure};
 use muster_dialect::cpu_frequency::{CpuFrequency, Frequency};
 use muster_dialect::step::StepId;
 use muster_model::resources::BitSet;
-use rustix::fs::{FlockOperation, flock};
 use tracing::warn;
 
 use super::state::StepState;
@@ -94,7 +93,7 @@ fn processors(launch: &Launch) -> BitSet {
 
 fn try_lock(directory: &Path, file: &str) -> Result<Option<File>> {
     let lock = File::open(directory.join(file)).ok().context("this node cannot scale its CPUs")?;
-    let is_ours = flock(&lock, FlockOperation::NonBlockingLockExclusive).is_ok();
+    let is_ours = lock.try_lock().is_ok();
     Ok(is_ours.then_some(lock))
 }
 

@@ -11,7 +11,6 @@ use std::sync::OnceLock;
 
 use nix::unistd::chdir;
 use prost::Message;
-use rustix::fs::{FlockOperation, flock};
 use rustix::stdio::{dup2_stderr, dup2_stdin, dup2_stdout};
 use tokio::net::{UnixListener, UnixStream};
 use tracing::{error, error_span};
@@ -92,7 +91,7 @@ struct Inheritance {
     launch: Launch,
     lease: Option<Lease>,
     /// Held until this process ends the step or itself.
-    lock: OwnedFd,
+    lock: fs::File,
     connection: OwnedFd,
     listener: OwnedFd,
 }
@@ -105,7 +104,7 @@ fn prepare(dir: &Path, mut launch: Launch, lease: Option<Lease>) -> io::Result<I
     lease.iter().try_for_each(|lease| lease.page.keep_from_children())?;
     own_step::create()?;
     protect_supervisor();
-    let lock = rustix::io::fcntl_dupfd_cloexec(rustix::stdio::stdin(), 3)?;
+    let lock = fs::File::from(rustix::io::fcntl_dupfd_cloexec(rustix::stdio::stdin(), 3)?);
     let connection = rustix::io::fcntl_dupfd_cloexec(rustix::stdio::stdout(), 3)?;
     let listener = rustix::io::fcntl_dupfd_cloexec(rustix::stdio::stderr(), 3)?;
     close_standard_streams()?;
@@ -158,7 +157,7 @@ async fn supervise(Inheritance { launch, lease, lock, connection, listener }: In
     state.progress.remove_file();
     ran?;
     // Nothing of the step lives any more. An explicit unlock is needed because the guard shares the lock.
-    flock(&lock, FlockOperation::Unlock)?;
+    lock.unlock()?;
     tokio::select! {
         () = supervise::deliver_output(&state) => {}
         () = state.until_shutdown() => {}

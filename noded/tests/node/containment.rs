@@ -133,7 +133,7 @@ async fn a_damaged_exit_record_is_no_proof_of_an_end() {
     fs::write(place.spool().join(STEP_DIR).join("exit"), [0x28]).unwrap();
     until("the supervisor is gone", || {
         let lock = fs::File::open(place.spool().join(STEP_DIR).join("lock")).unwrap();
-        rustix::fs::flock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive).is_ok()
+        lock.try_lock().is_ok()
     })
     .await;
     let node = place.start(&leader).await;
@@ -170,7 +170,7 @@ async fn a_task_without_environment_is_found_by_its_session_when_daemon_and_supe
     nix::sys::signal::kill(nix::unistd::Pid::from_raw(supervisor(&place)), nix::sys::signal::Signal::SIGKILL).unwrap();
     until("the supervisor is gone", || {
         let lock = fs::File::open(place.spool().join(STEP_DIR).join("lock")).unwrap();
-        rustix::fs::flock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive).is_ok()
+        lock.try_lock().is_ok()
     })
     .await;
     let node = place.start(&leader).await;

@@ -21,7 +21,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use muster_model::cluster::Table;
 use muster_proto::format::{self, FORMAT, FORMAT_FILE};
 use prost::Message;
-use rustix::fs::{FlockOperation, flock};
 
 use super::rocks_log::RocksLog;
 use super::rocks_rows::RocksRows;
@@ -117,10 +116,10 @@ pub(super) fn lock(path: &Path) -> Result<File, OpenError> {
         .open(path)
         .map_err(|error| io_error(path, error))?;
     for _ in 0..LOCK_TRIES_MAX {
-        match flock(&file, FlockOperation::NonBlockingLockExclusive) {
+        match file.try_lock() {
             Ok(()) => return Ok(file),
-            Err(rustix::io::Errno::WOULDBLOCK) => std::thread::sleep(LOCK_PAUSE),
-            Err(error) => return Err(io_error(path, error.into())),
+            Err(fs::TryLockError::WouldBlock) => std::thread::sleep(LOCK_PAUSE),
+            Err(fs::TryLockError::Error(error)) => return Err(io_error(path, error)),
         }
     }
     Err(OpenError::Locked { path: path.into() })
