@@ -59,7 +59,6 @@ impl Callback {
 }
 
 /// Of a message.
-#[repr(C)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Level {
     /// `slurm_spank_log`: for the user, without a prefix.

@@ -1,4 +1,4 @@
-//! The functions that plug-ins call. The linker takes them together with `variadic.c`, which calls two of them.
+//! The functions that plug-ins call. Those that write a message are in `messages.rs`.
 //!
 //! Safety, for all of them: each pointer is null or what spank(8) says. A handle is only compared.
 
@@ -10,7 +10,7 @@ use muster_dialect::errno::{
 };
 use muster_dialect::raw;
 
-use crate::abi::{Callback, Context, Level, RawOption, c_list, c_text, text};
+use crate::abi::{Callback, Context, RawOption, c_list, c_text, text};
 use crate::host::{VARIABLES_MAX, Variables, host, is_name};
 use crate::items::Value;
 use crate::options::PluginOption;
@@ -19,6 +19,11 @@ use crate::stack::{Plugin, Stack};
 type Handle = *const c_void;
 type Text = *const c_char;
 type Outcome = Result<(), SlurmError>;
+
+/// From `S_JOB_PID_TO_GLOBAL_ID` to `S_JOB_GLOBAL_TO_LOCAL_ID`: the pid or the number of a task comes first.
+const ITEMS_WITH_KEY: [c_int; 4] = [15, 16, 17, 18];
+/// `S_JOB_ARGV` and `S_JOB_SUPPLEMENTARY_GIDS` have two results: a list and its length.
+const ITEMS_WITH_COUNT: [c_int; 2] = [9, 19];
 
 #[unsafe(no_mangle)]
 extern "C" fn spank_context() -> c_int {
@@ -42,20 +47,10 @@ unsafe extern "C" fn spank_symbol_supported(symbol: Text) -> c_int {
 }
 
 #[unsafe(no_mangle)]
-unsafe extern "C" fn muster_spank_log(level: Level, message: Text) {
-    if let (Some(stack), Ok(message)) = (Stack::loaded(), unsafe { text(message) }) {
-        (stack.log)(level, message.trim_end_matches('\n'));
-    }
-}
-
-#[unsafe(no_mangle)]
-unsafe extern "C" fn muster_spank_item(
-    handle: Handle,
-    item: c_int,
-    key: u32,
-    to: *mut c_void,
-    next: *mut c_void,
-) -> u32 {
+unsafe extern "C" fn spank_get_item(handle: Handle, item: c_int, mut rest: ...) -> u32 {
+    let key = if ITEMS_WITH_KEY.contains(&item) { unsafe { rest.next_arg::<u32>() } } else { 0 };
+    let to = unsafe { rest.next_arg::<*mut c_void>() };
+    let next = if ITEMS_WITH_COUNT.contains(&item) { unsafe { rest.next_arg::<*mut c_void>() } } else { to };
     answer(handle, |stack, _| unsafe {
         match host().item(stack.context, item, key)? {
             Value::U16(number) => put(to, number),

@@ -10,6 +10,7 @@ mod exports;
 mod host;
 mod items;
 mod libslurm;
+mod messages;
 mod options;
 mod plugstack;
 mod stack;
