@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use jsonwebtoken::Algorithm;
 use serde_json::Value as Json;
 use sha2::{Digest, Sha256};
+
+use super::token_signatures::Algorithm;
 
 /// Web tokens whose signature is not checked again. With more, all are checked anew.
 const TOKENS_MAX: usize = 128;
@@ -22,14 +23,16 @@ impl CheckedTokens {
     pub(super) fn claims<E>(
         &self,
         token: &str,
-        check: impl FnOnce() -> Result<SignedClaims, E>,
+        check: impl FnOnce() -> Result<(Algorithm, Json), E>,
     ) -> Result<SignedClaims, E> {
         let known = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let hash: [u8; 32] = Sha256::digest(token).into();
         if let Some(claims) = known().get(&hash) {
             return Ok(claims.clone());
         }
-        let (claims, mut known) = (check()?, known());
+        let (algorithm, claims) = check()?;
+        let claims = (algorithm, Arc::new(claims));
+        let mut known = known();
         if known.len() >= TOKENS_MAX {
             known.clear();
         }

@@ -10,9 +10,9 @@ use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
-use jsonwebtoken::DecodingKey;
 use muster_channel::outside::Thing;
 use muster_dialect::conf::Config;
+use ring::signature::RsaPublicKeyComponents;
 use serde_json::Value as Json;
 
 /// Largest file with keys.
@@ -28,7 +28,7 @@ const OTHERS_ALL: u32 = 0o007;
 const OTHERS_WRITE: u32 = 0o002;
 
 /// By `kid`. A key that cannot be used has the answer to its tokens, so that it does not disable the other keys.
-type PublicKeys = BTreeMap<String, Result<DecodingKey, &'static str>>;
+type PublicKeys = BTreeMap<String, Result<RsaPublicKeyComponents<Vec<u8>>, &'static str>>;
 
 /// The keys of one controller. It has no `Debug`, because of the secret.
 #[derive(Default)]
@@ -152,7 +152,7 @@ fn public_keys(bytes: Vec<u8>) -> Result<PublicKeys, String> {
         let text = |name: &str| key[name].as_str().ok_or(format!("a key has no {name}"));
         let (modulus, exponent) = (number(text("n")?)?, number(text("e")?)?);
         let public = if MODULUS_BYTES.contains(&modulus.len()) {
-            Ok(DecodingKey::from_rsa_raw_components(&modulus, &exponent))
+            Ok(RsaPublicKeyComponents { n: modulus, e: exponent })
         } else {
             Err(UNUSABLE_KEY)
         };

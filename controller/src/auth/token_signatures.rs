@@ -1,83 +1,143 @@
-//! The signatures of web tokens, HS256 and RS256, for the library that reads and writes tokens. Its own choices would add a
-//! second library of cryptography beside ring (docs/adr/0008).
+//! The signatures of web tokens (RFC 7515): HS256 and RS256, with ring.
+//!
+//! Libraries for tokens read the system's clock and bring a second library of cryptography, so none is used.
 
-use jsonwebtoken::crypto::{CryptoProvider, JwtSigner, JwtVerifier, KeyUtils};
-use jsonwebtoken::errors::{ErrorKind, Result as TokenResult};
-use jsonwebtoken::signature::{Error, Signer, Verifier};
-use jsonwebtoken::{Algorithm, AlgorithmFamily, DecodingKey, DecodingKeyKind, EncodingKey};
+use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use ring::hmac;
-use ring::signature::{RSA_PKCS1_2048_8192_SHA256, RsaPublicKeyComponents};
+use ring::signature::RSA_PKCS1_2048_8192_SHA256;
+use serde::Deserialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
+use serde_json::{Map, Value as Json};
 
-static PROVIDER: CryptoProvider =
-    CryptoProvider { signer_factory: signer, verifier_factory: verifier, key_utils: KeyUtils::new_unimplemented() };
+use super::token_keys::TokenKeys;
 
-struct Hs256(hmac::Key);
+/// After a provider has changed its keys, all tokens get this answer until the file `jwks` is renewed.
+pub(super) const NO_KEY: &str = "this controller has no key for the token";
+const NO_TOKEN: &str = "this is no signed token";
+const WRONG_SIGNATURE: &str = "the token's signature is wrong";
+const OWN_HEADER: &str = r#"{"typ":"JWT","alg":"HS256"}"#;
+/// Members of a header that are not used, and must be texts.
+const OTHER_TEXTS: [&str; 8] = ["typ", "cty", "jku", "x5u", "x5t", "x5t#S256", "url", "nonce"];
 
-struct Rs256(RsaPublicKeyComponents<Vec<u8>>);
-
-/// Has to be called before a token is signed or checked. Further calls do nothing.
-pub(super) fn install_signatures() {
-    let _is_installed_already = PROVIDER.install_default();
+/// Who has signed a token.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Algorithm {
+    /// A holder of the cluster's secret.
+    Hs256,
+    /// An identity provider.
+    Rs256,
 }
 
-fn signer(algorithm: &Algorithm, key: &EncodingKey) -> TokenResult<Box<dyn JwtSigner>> {
-    match (algorithm, key.family()) {
-        (Algorithm::HS256, AlgorithmFamily::Hmac) => Ok(Box::new(Hs256::new(key.as_bytes()))),
-        _ => Err(ErrorKind::InvalidAlgorithm.into()),
+#[derive(Deserialize)]
+struct Header {
+    alg: String,
+    kid: Option<String>,
+    #[serde(flatten)]
+    others: Map<String, Json>,
+}
+
+/// Reading this fails if one of these claims stands twice, so that no two readers disagree on it.
+#[derive(Deserialize)]
+#[expect(dead_code, reason = "only the reading counts")]
+struct SingleClaims {
+    exp: Option<IgnoredAny>,
+    nbf: Option<IgnoredAny>,
+    sub: Option<IgnoredAny>,
+    iss: Option<IgnoredAny>,
+    aud: Option<IgnoredAny>,
+}
+
+/// A token with HS256.
+pub(super) fn sign(claims: &Json, secret: &[u8]) -> String {
+    let message = [OWN_HEADER, &claims.to_string()].map(|part| BASE64_URL_SAFE_NO_PAD.encode(part)).join(".");
+    let signature = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), message.as_bytes());
+    format!("{message}.{}", BASE64_URL_SAFE_NO_PAD.encode(signature))
+}
+
+/// The claims of a token whose signature is right.
+///
+/// Each algorithm has its own keys, so a public key is never used as a secret.
+pub(super) fn verify(token: &str, keys: &TokenKeys) -> Result<(Algorithm, Json), &'static str> {
+    let (message, signature) = token.rsplit_once('.').ok_or(NO_TOKEN)?;
+    let (header, claims) = message.rsplit_once('.').ok_or(NO_TOKEN)?;
+    let header: Header = read(header).ok_or(NO_TOKEN)?;
+    let is_no_text = |name: &&str| header.others.get(*name).is_some_and(|it| !it.is_string() && !it.is_null());
+    if header.alg == "none" || OTHER_TEXTS.iter().any(is_no_text) {
+        return Err(NO_TOKEN);
     }
-}
-
-/// The family keeps a public key from being used as a secret.
-fn verifier(algorithm: &Algorithm, key: &DecodingKey) -> TokenResult<Box<dyn JwtVerifier>> {
-    match (algorithm, key.family(), key.kind()) {
-        (Algorithm::HS256, AlgorithmFamily::Hmac, DecodingKeyKind::SecretOrDer(secret)) => {
-            Ok(Box::new(Hs256::new(secret)))
+    // An empty signature is never right.
+    let signature = BASE64_URL_SAFE_NO_PAD.decode(signature).unwrap_or_default();
+    let (algorithm, verified) = match header.alg.as_str() {
+        "HS256" => {
+            let key = hmac::Key::new(hmac::HMAC_SHA256, keys.secret.as_ref().ok_or(NO_KEY)?);
+            (Algorithm::Hs256, hmac::verify(&key, message.as_bytes(), &signature))
         }
-        (Algorithm::RS256, AlgorithmFamily::Rsa, DecodingKeyKind::RsaModulusExponent { n, e }) => {
-            Ok(Box::new(Rs256(RsaPublicKeyComponents { n: n.clone(), e: e.clone() })))
+        "RS256" => {
+            let key = header.kid.and_then(|id| keys.public.get(&id)).ok_or(NO_KEY)?.as_ref().map_err(|why| *why)?;
+            (Algorithm::Rs256, key.verify(&RSA_PKCS1_2048_8192_SHA256, message.as_bytes(), &signature))
         }
-        _ => Err(ErrorKind::InvalidAlgorithm.into()),
+        _ => return Err("the token's algorithm is neither HS256 nor RS256"),
+    };
+    // RFC 7515, 4.1.11: such a token is invalid for a receiver that knows no extension.
+    if header.others.contains_key("crit") {
+        return Err("the token needs an extension that is not supported");
     }
+    // RFC 7797: with `"b64": false` the signature is that of other bytes.
+    let is_encoded = header.others.get("b64").is_none_or(|value| *value == true);
+    if verified.is_err() || !is_encoded || read::<SingleClaims>(claims).is_none() {
+        return Err(WRONG_SIGNATURE);
+    }
+    Ok((algorithm, read(claims).ok_or(WRONG_SIGNATURE)?))
 }
 
-impl Hs256 {
-    fn new(secret: &[u8]) -> Self {
-        Self(hmac::Key::new(hmac::HMAC_SHA256, secret))
-    }
+fn read<T: DeserializeOwned>(part: &str) -> Option<T> {
+    serde_json::from_slice(&BASE64_URL_SAFE_NO_PAD.decode(part).ok()?).ok()
 }
 
-impl Signer<Vec<u8>> for Hs256 {
-    fn try_sign(&self, message: &[u8]) -> Result<Vec<u8>, Error> {
-        Ok(hmac::sign(&self.0, message).as_ref().to_vec())
-    }
-}
+#[cfg(test)]
+mod tests {
+    use super::*;
 
-impl JwtSigner for Hs256 {
-    fn algorithm(&self) -> Algorithm {
-        Algorithm::HS256
-    }
-}
+    const SECRET: &[u8] = &[7; 32];
 
-impl Verifier<Vec<u8>> for Hs256 {
-    fn verify(&self, message: &[u8], signature: &Vec<u8>) -> Result<(), Error> {
-        hmac::verify(&self.0, message, signature).map_err(|_| Error::new())
+    /// The signature is that of HS256, whatever the header says.
+    fn signed(header: &str, claims: &str) -> String {
+        let message = [header, claims].map(|part| BASE64_URL_SAFE_NO_PAD.encode(part)).join(".");
+        let signature = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, SECRET), message.as_bytes());
+        format!("{message}.{}", BASE64_URL_SAFE_NO_PAD.encode(signature))
     }
-}
 
-impl JwtVerifier for Hs256 {
-    fn algorithm(&self) -> Algorithm {
-        Algorithm::HS256
+    fn verdict(token: &str) -> Result<Algorithm, &'static str> {
+        verify(token, &TokenKeys { secret: Some(SECRET.to_vec()), ..TokenKeys::default() }).map(|(by, _)| by)
     }
-}
 
-impl Verifier<Vec<u8>> for Rs256 {
-    fn verify(&self, message: &[u8], signature: &Vec<u8>) -> Result<(), Error> {
-        self.0.verify(&RSA_PKCS1_2048_8192_SHA256, message, signature).map_err(|_| Error::new())
+    #[test]
+    fn the_header_decides_how_a_token_is_checked() {
+        for (header, expected) in [
+            (r#"{"alg":"HS256","typ":null,"b64":true,"own":[1]}"#, Ok(Algorithm::Hs256)),
+            (r#"{"alg":"HS512"}"#, Err("the token's algorithm is neither HS256 nor RS256")),
+            (r#"{"alg":"RS256","kid":"a"}"#, Err(NO_KEY)),
+            (r#"{"alg":"none"}"#, Err(NO_TOKEN)),
+            (r#"{"alg":"none","alg":"HS256"}"#, Err(NO_TOKEN)),
+            (r#"{"alg":"HS256","typ":1}"#, Err(NO_TOKEN)),
+            (r#"["HS256"]"#, Err(NO_TOKEN)),
+            (r#"{"alg":"HS256","crit":["a"]}"#, Err("the token needs an extension that is not supported")),
+            (r#"{"alg":"HS256","b64":false}"#, Err(WRONG_SIGNATURE)),
+        ] {
+            assert_eq!(verdict(&signed(header, "{}")), expected, "{header}");
+        }
     }
-}
 
-impl JwtVerifier for Rs256 {
-    fn algorithm(&self) -> Algorithm {
-        Algorithm::RS256
+    #[test]
+    fn a_token_has_exactly_three_sound_parts() {
+        let token = sign(&serde_json::json!({}), SECRET);
+        assert_eq!(token, signed(OWN_HEADER, "{}"));
+        let (message, _) = token.rsplit_once('.').unwrap();
+        for other in [message, &format!("{token}.")] {
+            assert_eq!(verdict(other), Err(NO_TOKEN), "{other}");
+        }
+        for other in [format!("{message}."), format!("{token}="), signed(OWN_HEADER, r#"{"exp":1,"exp":2}"#)] {
+            assert_eq!(verdict(&other), Err(WRONG_SIGNATURE), "{other}");
+        }
     }
 }

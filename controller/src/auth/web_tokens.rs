@@ -4,8 +4,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
-use jsonwebtoken::{Algorithm, DecodingKey, EncodingKey, Header, Validation};
 use muster_dialect::conf::Config;
 use muster_proto::wire::ClientUser;
 use serde_json::{Value as Json, json};
@@ -13,7 +11,8 @@ use serde_json::{Value as Json, json};
 use super::checked_tokens::{CheckedTokens, SignedClaims};
 use super::token_identity::identity_in;
 use super::token_keys::TokenKeys;
-use super::token_signatures::install_signatures;
+pub(super) use super::token_signatures::NO_KEY;
+use super::token_signatures::{self, Algorithm};
 
 /// Longest token. Identity providers put the user's groups into theirs.
 const TOKEN_BYTES_MAX: usize = 16 * 1024;
@@ -27,8 +26,6 @@ const BY_ADMIN: &str = "muster_by_admin";
 
 /// How long a link of `muster web` works.
 const LINK_S: u64 = 120;
-/// After a provider has changed its keys, all tokens get this answer until the file `jwks` is renewed.
-pub(super) const NO_KEY: &str = "this controller has no key for the token";
 const LOGIN_USER: &str = "muster_login";
 const LOGIN_END: &str = "muster_login_end";
 
@@ -95,16 +92,14 @@ impl TokenRules {
 
     /// The login of a valid code or token. An identity provider cannot make one.
     pub(crate) fn login_of(&self, token: &str, now_s: u64) -> Option<Login> {
-        let (_, claims) = self.signed_claims(token).ok().filter(|(algorithm, _)| *algorithm == Algorithm::HS256)?;
+        let (_, claims) = self.signed_claims(token).ok().filter(|(algorithm, _)| *algorithm == Algorithm::Hs256)?;
         check_times(&claims, now_s as f64).ok()?;
         let user = claims[LOGIN_USER].as_str().or(claims["sun"].as_str())?.to_owned();
         Some(Login { user, end_s: claims[LOGIN_END].as_u64()? })
     }
 
     fn sign(&self, claims: &Json) -> Option<String> {
-        install_signatures();
-        let key = EncodingKey::from_secret(self.keys.secret.as_ref()?).ok()?;
-        jsonwebtoken::encode(&Header::new(Algorithm::HS256), claims, &key).ok()
+        Some(token_signatures::sign(claims, self.keys.secret.as_ref()?))
     }
 
     /// The longest lifespan that a user may ask for. 0: users get no token. A limit that is no number allows nothing.
@@ -165,7 +160,7 @@ impl TokenRules {
     fn valid_claims(&self, token: &str, now_s: u64) -> Result<Arc<Json>, &'static str> {
         let (algorithm, claims) = self.signed_claims(token)?;
         check_times(&claims, now_s as f64)?;
-        if algorithm == Algorithm::RS256 {
+        if algorithm == Algorithm::Rs256 {
             self.check_provider(&claims)?;
         }
         Ok(claims)
@@ -175,28 +170,7 @@ impl TokenRules {
         if token.len() > TOKEN_BYTES_MAX {
             return Err("the token is longer than 16 KiB");
         }
-        self.checked.claims(token, || self.check_signature(token))
-    }
-
-    /// Each algorithm has its own keys, so a public key is never used as a secret.
-    fn check_signature(&self, token: &str) -> Result<SignedClaims, &'static str> {
-        install_signatures();
-        let header = jsonwebtoken::decode_header(token).map_err(|_| "this is no signed token")?;
-        let key = match header.alg {
-            Algorithm::HS256 => self.keys.secret.as_deref().and_then(|secret| DecodingKey::from_secret(secret).ok()),
-            Algorithm::RS256 => header.kid.and_then(|id| self.keys.public.get(&id).cloned()).transpose()?,
-            _ => return Err("the token's algorithm is neither HS256 nor RS256"),
-        };
-        let key = key.ok_or(NO_KEY)?;
-        if has_critical_extension(token) {
-            return Err("the token needs an extension that is not supported");
-        }
-        // The claims are checked here, with the platform's clock.
-        let mut validation = Validation::new(header.alg);
-        (validation.validate_exp, validation.validate_aud) = (false, false);
-        validation.required_spec_claims.clear();
-        let decoded = jsonwebtoken::decode(token, &key, &validation).map_err(|_| "the token's signature is wrong")?;
-        Ok((header.alg, Arc::new(decoded.claims)))
+        self.checked.claims(token, || token_signatures::verify(token, &self.keys))
     }
 
     /// An identity provider signs tokens for other services with the same keys.
@@ -212,14 +186,6 @@ impl TokenRules {
     }
 }
 
-/// RFC 7515, 4.1.11: such a token is invalid for a receiver that knows no extension.
-fn has_critical_extension(token: &str) -> bool {
-    let header = token.split('.').next().and_then(|text| BASE64_URL_SAFE_NO_PAD.decode(text).ok());
-    header
-        .and_then(|bytes| serde_json::from_slice::<Json>(&bytes).ok())
-        .is_some_and(|header| header.get("crit").is_some())
-}
-
 fn check_times(claims: &Json, now_s: f64) -> Result<(), &'static str> {
     let has_begun = claims.get("nbf").is_none_or(|nbf| nbf.as_f64().is_some_and(|nbf| nbf <= now_s + CLOCK_SKEW_S));
     match claims["exp"].as_f64() {
@@ -232,8 +198,6 @@ fn check_times(claims: &Json, now_s: f64) -> Result<(), &'static str> {
 
 #[cfg(test)]
 mod tests {
-    use ring::hmac;
-
     use super::*;
 
     const SECRET: &[u8] = &[7; 32];
@@ -247,14 +211,6 @@ mod tests {
         }
     }
 
-    /// The signature is that of HS256, whatever the header says.
-    fn signed(algorithm: Algorithm, secret: &[u8], claims: &Json) -> String {
-        let parts = [json!({ "alg": algorithm }), claims.clone()];
-        let message = parts.map(|part| BASE64_URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
-        let signature = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, secret), message.as_bytes());
-        format!("{message}.{}", BASE64_URL_SAFE_NO_PAD.encode(signature))
-    }
-
     #[test]
     fn a_token_is_valid_for_its_lifespan_and_only_with_its_key() {
         let token = tokens(&[]).create("ann", 100, 50).unwrap();
@@ -263,9 +219,8 @@ mod tests {
         assert_eq!(TokenRules::default().user_of(&token, 100), Err("this controller has no key for the token"));
         assert_eq!(TokenRules::default().create("ann", 100, 50), None);
         let claims = json!({ "sun": "ann", "exp": 200 });
-        let user = |algorithm, secret| tokens(&[]).user_of(&signed(algorithm, secret, &claims), 100);
-        assert_eq!(user(Algorithm::HS256, &[8; 32]), Err("the token's signature is wrong"));
-        assert_eq!(user(Algorithm::HS512, SECRET), Err("the token's algorithm is neither HS256 nor RS256"));
+        let of_other_key = token_signatures::sign(&claims, &[8; 32]);
+        assert_eq!(tokens(&[]).user_of(&of_other_key, 100), Err("the token's signature is wrong"));
     }
 
     #[test]
@@ -319,7 +274,7 @@ mod tests {
     #[test]
     fn a_claim_of_the_wrong_type_does_not_count_as_missing() {
         let tokens = tokens(&[("userclaimfield", "login")]);
-        let user = |claims: Json| tokens.user_of(&signed(Algorithm::HS256, SECRET, &claims), 100);
+        let user = |claims: Json| tokens.user_of(&token_signatures::sign(&claims, SECRET), 100);
         assert_eq!(user(json!({ "login": "ann", "exp": 200.5, "nbf": 160 })), Ok("ann".to_owned()));
         assert_eq!(user(json!({ "sun": "ann", "exp": 900, "nbf": 161 })), Err("the token is not valid yet"));
         assert_eq!(user(json!({ "sun": "ann", "exp": 200, "nbf": "1" })), Err("the token is not valid yet"));
