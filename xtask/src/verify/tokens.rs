@@ -1,4 +1,8 @@
 //! Splits Rust code into tokens, without comments and tests. Enough to find paths and fields. It is not a parser.
+//!
+//! The lexer is that of `syn`. Its trees are not used: the rules also read the arguments of macros, and `.proto` files.
+
+use proc_macro2::{Span, TokenStream, TokenTree};
 
 /// A name, a number, a string or a mark, with its line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,73 +23,42 @@ pub(super) fn product_tokens(code: &str) -> Vec<Token<'_>> {
 }
 
 fn tokens(code: &str) -> Vec<Token<'_>> {
-    let (mut found, mut rest, mut line) = (Vec::new(), code, 1);
-    while !rest.is_empty() {
-        let (text, after) = rest.split_at(token_length(rest));
-        if !text.starts_with(char::is_whitespace) && !text.starts_with("//") && !text.starts_with("/*") {
-            let raw_name = text.strip_prefix("r#").filter(|name| name.starts_with(is_name));
-            found.push(Token { text: raw_name.unwrap_or(text), line });
+    let mut spans = Vec::new();
+    flatten(code.parse().expect("the code compiles, so it has sound tokens"), &mut spans);
+    let mut found = Vec::new();
+    let mut end = 0;
+    for span in spans {
+        let range = span.byte_range();
+        let rest = &code[range.start..];
+        // A comment for rustdoc becomes an attribute, whose tokens all lie within the comment.
+        if range.start < end || rest.starts_with("//") || rest.starts_with("/*") {
+            end = end.max(range.end);
+            continue;
         }
-        line += text.bytes().filter(|byte| *byte == b'\n').count();
-        rest = after;
+        let text = MARKS.into_iter().find(|mark| rest.starts_with(mark)).unwrap_or(&rest[..range.len()]);
+        end = range.start + text.len();
+        let raw_name = text.strip_prefix("r#").filter(|name| name.starts_with(is_name));
+        found.push(Token { text: raw_name.unwrap_or(text), line: span.start().line });
     }
     found
 }
 
-/// Length of the first token, comment or white space in `code`, bytes.
-fn token_length(code: &str) -> usize {
-    let run = |belongs: fn(char) -> bool| code.find(|c| !belongs(c)).unwrap_or(code.len());
-    match code.as_bytes() {
-        [b' ' | b'\n', ..] => run(char::is_whitespace),
-        [b'/', b'/', ..] => code.find('\n').unwrap_or(code.len()),
-        [b'/', b'*', ..] => end_of(code, 2, "*/"),
-        [b'r', b'#', name, ..] if is_name(char::from(*name)) => 2 + token_length(&code[2..]),
-        [b'"' | b'\'' | b'b' | b'c' | b'r', ..] if string_length(code).is_some() => string_length(code).unwrap_or(1),
-        _ if code.starts_with(is_name) => run(is_name),
-        [b'(' | b')' | b'{' | b'}' | b',' | b';' | b'#', ..] => 1,
-        _ => {
-            let mark = MARKS.iter().find(|mark| code.starts_with(**mark)).map(|mark| mark.len());
-            mark.unwrap_or_else(|| code.chars().next().map_or(0, char::len_utf8))
+/// Adds the place of each token, and of each bracket. A lifetime is one token.
+fn flatten(stream: TokenStream, spans: &mut Vec<Span>) {
+    let mut trees = stream.into_iter();
+    while let Some(tree) = trees.next() {
+        match tree {
+            TokenTree::Group(group) => {
+                spans.push(group.span_open());
+                flatten(group.stream(), spans);
+                spans.push(group.span_close());
+            }
+            TokenTree::Punct(mark) if mark.as_char() == '\'' => {
+                spans.extend(trees.next().and_then(|name| mark.span().join(name.span())));
+            }
+            other => spans.push(other.span()),
         }
     }
-}
-
-/// Strings in all their forms, characters and lifetimes.
-fn string_length(code: &str) -> Option<usize> {
-    let prefix = code.find(|c: char| !matches!(c, 'b' | 'c' | 'r')).filter(|prefix| *prefix <= 2)?;
-    let body = &code[prefix..];
-    let hashes = body.find(|c| c != '#')?;
-    if code[..prefix].ends_with('r') && body[hashes..].starts_with('"') {
-        return Some(end_of(code, prefix + hashes + 1, &format!("\"{}", "#".repeat(hashes))));
-    }
-    match body.chars().next()? {
-        '"' => Some(prefix + quoted(body, '"')),
-        '\'' if is_character(body) => Some(prefix + quoted(body, '\'')),
-        '\'' if prefix == 0 => Some(1 + code[1..].find(|c: char| !is_name(c)).unwrap_or(code.len() - 1)),
-        _ => None,
-    }
-}
-
-/// `'a'` or `'\n'`, not the lifetime `'a`.
-fn is_character(code: &str) -> bool {
-    let mut characters = code.chars().skip(1);
-    characters.next() == Some('\\') || characters.next() == Some('\'')
-}
-
-/// Length of a text between two `quote` characters, including them.
-fn quoted(code: &str, quote: char) -> usize {
-    let mut escaped = false;
-    for (at, character) in code.char_indices().skip(1) {
-        if character == quote && !escaped {
-            return at + 1;
-        }
-        escaped = character == '\\' && !escaped;
-    }
-    code.len()
-}
-
-fn end_of(code: &str, from: usize, end: &str) -> usize {
-    code[from..].find(end).map_or(code.len(), |at| from + at + end.len())
 }
 
 pub(super) fn is_name(character: char) -> bool {
@@ -170,7 +143,7 @@ mod tests {
 
     #[test]
     fn tests_are_left_out_and_lines_are_counted() {
-        let code = "a::r#b;\n#[cfg(test)]\n#[x]\nmod tests {\n  fn f() { g(); }\n}\n#[cfg(test)]\nuse c;\nd";
+        let code = "a::r#b; /// ä\n#[cfg(test)]\n#[x]\nmod tests {\n  fn f() { g(); }\n}\n#[cfg(test)]\nuse c;\nd";
         assert_eq!(texts(code), ["a", "::", "b", ";", "d"]);
         assert_eq!(product_tokens(code).last().unwrap().line, 9);
     }
