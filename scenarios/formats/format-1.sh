@@ -20,7 +20,7 @@ expect "$before" "$(checksums "$stores/c1")" "the files of the refused store"
 chown -R carol: "$stores/c2"
 for name in "${CONTROLLERS[@]}"; do
   run migrate "$stores/$name"
-  expect_match "0 $stores/$name has format 2 now: cluster plain as of entry [0-9]+, 17 jobs, 6 nodes, next job id 18\..*has risen from 1 to 14\..*" \
+  expect_match "0 $stores/$name has format 2 now: cluster plain as of entry [0-9]+, 17 jobs, 6 nodes, next job id 18\..*has risen from 2 to 14\..*" \
     "$RC $OUT$ERR"
 done
 expect '' "$(find "$stores/c2" ! -user carol)" "files of another user"

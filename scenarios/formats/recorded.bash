@@ -167,6 +167,14 @@ migrate_stores() {
   done
 }
 
+# The first release of format 2 has ignored these keys, and the lift lets them act. Their scripts are missing.
+remove_ignored_keys() {
+  run batch bob -H
+  expect_part 'job_submit.lua is missing' "$ERR" "the refusal of a job after the lift"
+  sed -i -E '/^(JobSubmitPlugins|BurstBufferType|AcctGatherEnergyType)=/d' "$SLURM_CONF"
+  must scontrol reconfigure
+}
+
 # expect_stores_to_continue FORMAT: the stores and spools open, list what they listed then, and the cluster continues.
 expect_stores_to_continue() {
   local outlives name
@@ -174,6 +182,7 @@ expect_stores_to_continue() {
   migrate_stores
   start_controllers
   expect_listings "$1"
+  [ "$1" != 2 ] || remove_ignored_keys
 
   # This job ended while no daemon ran. Its result is in the journal and the step's folder.
   outlives=$(squeue -h -n outlives -o %i)
