@@ -40,8 +40,6 @@ fill_trees() {
   put muster-controller usr/share/man/man8 "$MANUALS/man/man8/muster-migrate.8"
   put_daemon muster-node "$programs/muster-noded"
   put muster-node usr/lib/systemd/system "$here/systemd/muster-sackd.service"
-  put muster-node usr/lib/systemd/system/slurmstepd.scope.d "$here/systemd/scope-order.conf"
-  put muster-node usr/lib/systemd/system/muster-.scope.d "$here/systemd/scope-order.conf"
   local page name
   mkdir -p "$WORK/muster-client/usr/bin" "$WORK/muster/usr/lib/muster/bin"
   for page in "$MANUALS"/man/man1/s*.1; do

@@ -109,7 +109,7 @@ make_rpm() {
     [ -z "${UNIT[$name]:-}" ] || printf '%s\n' %preun '[ "$1" = 0 ] || exit 0' "$(before_removal "$name")"
     printf '%s\n' %files '%defattr(-,root,root)'
     find "$WORK/$name" \( ! -type d -printf '/%P\n' \) -o \
-      \( \( -path '*/usr/share/*muster*' -o -path '*/usr/lib/muster*' -o -path '*/include/muster' -o -name 'muster-*.service.d' -o -name '*.scope.d' \) -printf '%%dir /%P\n' \) |
+      \( \( -path '*/usr/share/*muster*' -o -path '*/usr/lib/muster*' -o -path '*/include/muster' -o -name 'muster-*.service.d' \) -printf '%%dir /%P\n' \) |
       sed 's,^/etc/,%config(noreplace) &,'
   } >"$spec"
   rpmbuild --quiet -bb --target "$2-linux" --define "_topdir $WORK/rpm" --define "_rpmdir $OUT" \

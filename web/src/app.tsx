@@ -37,7 +37,7 @@ function Login() {
   );
 }
 
-function Sidebar({ cluster, user, role, standby_token, other_clusters = [] }: Session) {
+function Sidebar({ cluster, user, role, standby_token, other_clusters }: Session) {
   const [isOpen, setOpen] = useState(false);
   return (
     <aside class={isOpen ? "open" : ""}>

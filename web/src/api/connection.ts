@@ -14,14 +14,12 @@ export interface Session {
   user: string;
   home: string;
   role: "user" | "operator" | "administrator";
-  /** A controller of an older version does not send it. */
-  may?: Rights;
+  may: Rights;
   cluster: string;
   /** The controller that has served the page. Only it gets the cookie. */
   controller: string;
   controllers: { name: string; url: string }[];
-  /** A controller of an older version does not send it. */
-  other_clusters?: { name: string; url: string }[];
+  other_clusters: { name: string; url: string }[];
   /** The token for the other controllers. Null behind a proxy that adds tokens. */
   standby_token: string | null;
 }

@@ -11,10 +11,10 @@ const WANTED_VIEW_MS_MAX = 15 * 60_000;
 
 export const userName = () => session.value?.user ?? "";
 /** Rights only choose what the page offers. The controllers check them. */
-export const may = (right: Exclude<keyof Rights, "manage_jobs_of">) => session.value?.may?.[right] ?? false;
-export const mayControlOthers = () => may("manage_jobs") || Boolean(session.value?.may?.manage_jobs_of.length);
+export const may = (right: Exclude<keyof Rights, "manage_jobs_of">) => session.value?.may[right] ?? false;
+export const mayControlOthers = () => may("manage_jobs") || Boolean(session.value?.may.manage_jobs_of.length);
 export const mayControl = (user: string, account: string) =>
-  user === userName() || may("manage_jobs") || (session.value?.may?.manage_jobs_of.includes(account) ?? false);
+  user === userName() || may("manage_jobs") || (session.value?.may.manage_jobs_of.includes(account) ?? false);
 
 export function keepSession() {
   void logIn();

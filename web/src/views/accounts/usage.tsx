@@ -24,8 +24,8 @@ interface Row {
 
 interface AccountUsage {
   account: string;
-  /** The account, its parent, and so on up to the root. A controller of an older version does not send it. */
-  lineage?: string[];
+  /** The account, its parent, and so on up to the root. */
+  lineage: string[];
   total_s: number;
   used_s: number[];
 }
@@ -44,7 +44,6 @@ const DAY_S = 86_400;
 const DEFAULT_DAYS = 30;
 /** The API gives at most 100 periods. */
 const CHART_DAYS_MAX = 98;
-const lineageOf = (it: AccountUsage) => it.lineage ?? [it.account];
 const periodOf = (lengthS: number) => (lengthS > 3 * DAY_S ? "day" : "hour");
 
 /** Asks nothing without a resource, or for a period that is too long for a chart. */
@@ -66,7 +65,7 @@ export function Usage() {
   const optionOf = (name: string) => (name === main?.tres && name !== parameter("tres") ? "" : name);
   const rows = below(tree.data?.rows ?? [], parameter("account"));
   const chosen = parameter("account").toLowerCase();
-  const accounts = chart.data?.accounts.filter((it) => !chosen || lineageOf(it).includes(chosen)) ?? [];
+  const accounts = chart.data?.accounts.filter((it) => !chosen || it.lineage.includes(chosen)) ?? [];
   const name = ({ account, user, depth }: Row) => (
     <span class="branch" style={{ paddingLeft: `${depth - (rows[0]?.depth ?? 0)}rem` }}>
       {user ?? <b>{account}</b>}
@@ -145,13 +144,13 @@ export function UsageChart({ report: { accounts, starts_s, end_s }, height }: { 
 
 /** Groups the accounts at the level where the tree first divides, the largest group first. */
 function branches(accounts: AccountUsage[]) {
-  const isCommon = (name: string) => accounts.every((it) => lineageOf(it).includes(name));
-  const common = ["root", ...accounts.slice(0, 1).flatMap(lineageOf).filter(isCommon)];
+  const isCommon = (name: string) => accounts.every((it) => it.lineage.includes(name));
+  const common = ["root", ...(accounts[0]?.lineage.filter(isCommon) ?? [])];
   const groups = new Map<string, AccountUsage[]>();
   for (const it of accounts) {
     const own = accounts.length > 1 ? `${it.account} itself` : it.account;
     const label =
-      lineageOf(it)
+      it.lineage
         .filter((name) => !common.includes(name))
         .at(-1) ?? own;
     groups.set(label, [...(groups.get(label) ?? []), it]);

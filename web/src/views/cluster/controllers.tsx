@@ -38,8 +38,7 @@ export interface Status {
   commit_index: number | null;
   feature_level: number | null;
   remarks: string[];
-  /** A controller of an older version does not send it. */
-  findings?: string[];
+  findings: string[];
   replicas: Replica[];
   timings: { name: string; syncs: Durations; applies: Durations }[];
   leader_changes: LeaderChange[];
@@ -55,7 +54,7 @@ const COLUMNS: Column<LeaderChange>[] = [
 
 export const useStatus = () => useQuery<Status>(muster("status"), "often");
 
-export function problemsOf({ replicas, remarks, findings = remarks }: Status): string[] {
+export function problemsOf({ replicas, findings }: Status): string[] {
   const failing = replicas.filter(({ role }) => !(role in TONES));
   return [...findings, ...failing.map(({ name, role }) => `Controller ${name}: ${role}`)];
 }

@@ -4,12 +4,11 @@ import { link } from "../../parts/route";
 
 export interface NextRun {
   advice: { option: string; value: string; why: string }[];
-  /** An older controller sends none. */
-  advice_notes?: string[];
+  advice_notes: string[];
 }
 
 export function NextTime({ id, next, isOwn }: { id: string; next: NextRun; isOwn: boolean }) {
-  const { advice, advice_notes: notes = [] } = next;
+  const { advice, advice_notes: notes } = next;
   if (advice.length === 0 && notes.length === 0) return null;
   const changes = Object.fromEntries(advice.map(({ option, value }) => [option.replace(/^--/, ""), value]));
   const again = (

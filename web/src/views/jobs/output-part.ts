@@ -17,8 +17,7 @@ export interface Part {
   offset: number;
   end: number;
   size: number;
-  /** A controller of an older version does not send it. */
-  matches?: Line[];
+  matches: Line[];
 }
 
 export interface Line {
@@ -32,8 +31,6 @@ const ESCAPE_SEQUENCE = /\x1b\[[0-9;?]*[A-Za-z]/g;
 export async function readPart({ id, stream }: OutputFile, parameters: Parameters) {
   const part = await request<Part>("GET", muster(["job", id, "output"], { stream, ...parameters }));
   if (part.problem) throw new Error(`${part.path} cannot be read${part.node && ` on ${part.node}`}: ${part.problem}.`);
-  const isIgnored = !part.matches && (parameters.search || parameters.base64);
-  if (isIgnored) throw new Error("This controller can do that only after its upgrade.");
   return part;
 }
 

@@ -80,7 +80,7 @@ async function* search(file: OutputFile, text: string): AsyncIterable<Progress> 
   let lines: Line[] = [];
   for (let start = 0, size = Infinity; start < size && lines.length < LINES_MAX;) {
     const part = await readPart(file, { search: text, start });
-    lines = [...lines, ...(part.matches ?? [])].slice(0, LINES_MAX);
+    lines = [...lines, ...part.matches].slice(0, LINES_MAX);
     start = part.end;
     size = Math.min(size, part.size);
     yield { lines, status: `Searched ${bytes(start)} of ${bytes(size)}.`, isBusy: true };
