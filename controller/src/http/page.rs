@@ -91,9 +91,7 @@ impl Figures {
         )?;
         page.counter("muster_elections_won", "How often this controller was elected.", self.elections_won)?;
         page.counter("muster_leader_changes", "Changes of the leader that this controller saw.", self.leader_changes)?;
-        page.histogram("muster_schedule_cycle_seconds", "Duration of scheduling cycles.", &self.scheduling_cycles)?;
-        let help = "The older name of muster_schedule_cycle_seconds.";
-        page.histogram("muster_schedule_pass_seconds", help, &self.scheduling_cycles)
+        page.histogram("muster_schedule_cycle_seconds", "Duration of scheduling cycles.", &self.scheduling_cycles)
     }
 
     fn of_requests(&self, page: &mut Page) -> Result<(), Error> {

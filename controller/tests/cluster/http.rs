@@ -56,8 +56,6 @@ async fn metrics_are_numbers_that_grow_with_what_happened() {
         assert!(page.contains(&format!("# TYPE {histogram} histogram")), "{histogram} is not in\n{page}");
         assert!(page.contains(&format!("{histogram}_bucket{{le=\"+Inf\"}}")), "{histogram} has no end\n{page}");
     }
-    let samples = |name| page.lines().filter_map(|line| line.strip_prefix(name)).collect::<Vec<_>>();
-    assert_eq!(samples("muster_schedule_pass_seconds"), samples("muster_schedule_cycle_seconds"), "its older name");
     assert!(page.ends_with("# EOF\n"));
     assert_eq!(get(&controller, "/nothing").await.0, 404);
     assert!(!page.contains("secret-name") && !page.contains("alice"));

@@ -52,7 +52,7 @@ mod why;
 
 use muster_dialect::errno;
 
-use self::command_line::{Arguments, JSON, Subcommand, help, without_effect};
+use self::command_line::{Arguments, Subcommand, help};
 use crate::connect::{Reach, Refusal, Reporter, Site, to_stdout};
 use crate::request::version;
 
@@ -60,9 +60,8 @@ const REPORTER: Reporter = Reporter::new("muster");
 /// The error if a controller answers another request than the one that was sent.
 const UNEXPECTED_ANSWER: &str = "the controller sent an unexpected answer: compare the versions in \"muster status\"";
 
-const VERSION: &[Subcommand] = &[Subcommand::new("version", |_| print(&format!("{}\n", version::MUSTER)))
-    .about("", "print Muster's own version")
-    .options(&[without_effect(JSON)])];
+const VERSION: &[Subcommand] =
+    &[Subcommand::new("version", |_| print(&format!("{}\n", version::MUSTER))).about("", "print Muster's own version")];
 
 /// All subcommands, under the headings and in the order of `muster --help`.
 const SECTIONS: &[(&str, &[&[Subcommand]])] = &[

@@ -55,7 +55,7 @@ pub(super) fn lines(watched: &Watched) -> impl Iterator<Item = Line<'_>> {
 
 impl Line<'_> {
     pub(super) fn json(&self) -> Value {
-        let mut line = match self {
+        match self {
             Self::StateBegins => json!({"event": "state_begins"}),
             Self::StateEnds { index } => json!({"event": "state_ends", "index": index}),
             Self::Job(when, job) => of_job(*when, job),
@@ -65,12 +65,7 @@ impl Line<'_> {
                 json!({"event": "gone", "index": when.index, "time_ms": when.now_ms, "sluid": sluid})
             }
             Self::Mark { index } => json!({"event": "mark", "index": index}),
-        };
-        // Scripts know the id of a record by its older name, too.
-        if let Some(sluid) = line.get("sluid").cloned() {
-            line["uid"] = sluid;
         }
-        line
     }
 
     /// With its newline; nothing where people need no line.
@@ -200,13 +195,5 @@ mod tests {
         assert_eq!(json(&state(Kind::StateEnds, 9)), r#"{"event":"state_ends","index":9}"#);
         let job = lines(&told()).next().map(|line| line.json()).unwrap();
         assert_eq!((&job["state"], &job["job_id"], &job["index"]), (&json!("RUNNING"), &json!(12), &json!(7)));
-    }
-
-    #[test]
-    fn uid_is_the_older_name_of_sluid() {
-        let watched = Watched { steps: vec![StepInfo { sluid: 6, ..StepInfo::default() }], ..told() };
-        let ids = |key| lines(&watched).map(|line| line.json()[key].as_u64()).collect::<Vec<_>>();
-        assert_eq!(ids("uid"), [Some(5), Some(6), Some(4)]);
-        assert_eq!(ids("uid"), ids("sluid"));
     }
 }

@@ -1,7 +1,5 @@
 //! `muster --help`, and the help of a group of subcommands.
 
-use muster_dialect::options::Support;
-
 use super::super::SECTIONS;
 use super::Subcommand;
 use super::subcommand::spelling;
@@ -35,11 +33,8 @@ pub(in super::super) fn of_group(group: &str) -> Option<String> {
 
 fn of_subcommand(subcommand: &Subcommand) -> String {
     let mut text = format!("Usage: muster {}\n  {}\n", subcommand.synopsis(), subcommand.about);
-    text.extend(subcommand.acting().map(|opt| format!("    {:OPTION_WIDTH$}  {}\n", spelling(opt), opt.about)));
-    let idle = subcommand.options.iter().filter(|opt| opt.support != Support::Acts);
-    let idle: Vec<String> = idle.map(|opt| format!("--{}", opt.long)).collect();
-    if !idle.is_empty() {
-        text += &format!("    {:OPTION_WIDTH$}  {}\n", "without effect:", idle.join(", "));
+    for opt in subcommand.options {
+        text += &format!("    {:OPTION_WIDTH$}  {}\n", spelling(opt), opt.about);
     }
     if !subcommand.exit_codes.is_empty() {
         text += &format!("    {:OPTION_WIDTH$}  {}\n", "exit code:", subcommand.exit_codes);

@@ -8,4 +8,4 @@ mod reference;
 mod subcommand;
 
 pub(super) use self::arguments::Arguments;
-pub(super) use self::subcommand::{JSON, Subcommand, flag, valued, without_effect};
+pub(super) use self::subcommand::{JSON, Subcommand, flag, valued};

@@ -46,7 +46,7 @@ fn the_page_has_the_help_of_each_subcommand() {
 /// Subcommands with the same keys share a table.
 fn json_tables(group: &str, surface: &str) -> String {
     let mut tables: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for it in Subcommand::listed().filter(|it| it.group() == group && it.acting().any(|opt| opt.long == "json")) {
+    for it in Subcommand::listed().filter(|it| it.group() == group && it.options.iter().any(|opt| opt.long == "json")) {
         // Two forms of one subcommand differ in whether they have operands.
         let is_a_form = Subcommand::listed().filter(|other| other.name == it.name).count() > 1;
         let (name, title) = match it.required.first() {

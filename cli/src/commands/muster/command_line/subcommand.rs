@@ -1,6 +1,6 @@
 //! What a subcommand of `muster` takes and does.
 
-use muster_dialect::options::{Opt, Support, Takes};
+use muster_dialect::options::{Opt, Takes};
 
 use super::Arguments;
 
@@ -92,25 +92,20 @@ impl Subcommand {
         self.name.split(' ').next().unwrap_or(self.name)
     }
 
-    /// The options that do something.
-    pub(in super::super) fn acting(&self) -> impl Iterator<Item = &'static Opt> + Clone {
-        self.options.iter().filter(|opt| opt.support == Support::Acts)
-    }
-
     /// The name, the operands and the options, such as `drain NODES [--why TEXT] [--wait]`.
     pub(in super::super) fn synopsis(&self) -> String {
         let option =
             |opt: &Opt| if self.required.contains(&opt.long) { spelling(opt) } else { format!("[{}]", spelling(opt)) };
         if self.runs_command {
-            let options: Vec<String> = self.acting().map(option).collect();
+            let options: Vec<String> = self.options.iter().map(option).collect();
             return format!("{} {} {}", self.name, options.join(" "), self.operands);
         }
-        std::iter::once(self.head()).chain(self.acting().map(option)).collect::<Vec<_>>().join(" ")
+        std::iter::once(self.head()).chain(self.options.iter().map(option)).collect::<Vec<_>>().join(" ")
     }
 
     /// The name, the operands and the required options, such as `simulate --faults FILE`.
     pub(super) fn shortest_form(&self) -> String {
-        let required = self.acting().filter(|opt| self.required.contains(&opt.long));
+        let required = self.options.iter().filter(|opt| self.required.contains(&opt.long));
         std::iter::once(self.head()).chain(required.map(spelling)).collect::<Vec<_>>().join(" ")
     }
 
@@ -134,11 +129,6 @@ pub(in super::super) const fn flag(long: &'static str, about: &'static str) -> O
 /// An option with a value, as `--name VALUE` or `--name=VALUE`.
 pub(in super::super) const fn valued(long: &'static str, value: &'static str, about: &'static str) -> Opt {
     Opt::long(long, Takes::Required).about(value, about)
-}
-
-/// An option of the group that this subcommand accepts, because released programs may give it.
-pub(in super::super) const fn without_effect(opt: Opt) -> Opt {
-    opt.met("it has no effect here")
 }
 
 /// `--why TEXT`.

@@ -117,7 +117,7 @@ impl Verb {
             "" => subcommand.about.to_owned(),
             codes => format!("{}. Exit code: {codes}", subcommand.about),
         };
-        Self { usage: subcommand.synopsis(), about, options: subcommand.acting().collect() }
+        Self { usage: subcommand.synopsis(), about, options: subcommand.options.iter().collect() }
     }
 }
 

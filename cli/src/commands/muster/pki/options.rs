@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use muster_channel::tls::WARN_DAYS;
 use muster_dialect::options::Opt;
 
-use super::super::command_line::{Arguments, JSON, Subcommand, flag, valued, without_effect};
+use super::super::command_line::{Arguments, JSON, Subcommand, flag, valued};
 use super::super::help_of;
 use super::error::PkiError;
 use super::run;
@@ -17,7 +17,7 @@ const DAYS: Opt =
 const WITHIN: Opt = valued("within", "DAYS", "renew certificates that expire within this many days (default: 30)");
 const ALL: Opt = flag("all", "renew all certificates");
 /// The options of the subcommands that make new certificates.
-const MAKING: &[Opt] = &[DIR, DAYS, without_effect(WITHIN), without_effect(ALL), without_effect(JSON)];
+const MAKING: &[Opt] = &[DIR, DAYS];
 
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("pki", |_| help_of("pki")),
@@ -31,11 +31,11 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
         .options(MAKING),
     Subcommand::new("pki renew", run)
         .about("", "renew certificates that expire soon, and the CA certificate")
-        .options(&[DIR, DAYS, WITHIN, ALL, without_effect(JSON)]),
+        .options(&[DIR, DAYS, WITHIN, ALL]),
     Subcommand::new("pki status", run)
         .about("", "list the certificates, and when they expire")
         .exit_codes("1 if a certificate expires within 30 days")
-        .options(&[DIR, JSON, without_effect(DAYS), without_effect(WITHIN), without_effect(ALL)]),
+        .options(&[DIR, JSON]),
 ];
 
 /// Longest validity, days: 30 years.
