@@ -91,7 +91,7 @@ impl Site {
             submit(&alice, "physics", None).await?;
         }
         cancel(&alice, CancelJobs { user: Some(ALICE), ..CancelJobs::default() }).await?;
-        let ended = list(&root, ListHistory { users: vec![ALICE], ..ListHistory::default() }).await?;
+        let ended = list(&root, ListHistory { users: vec![ALICE], max_rows: 1_000, ..ListHistory::default() }).await?;
         // `sacct` names periods in seconds, so no job of Bob may end in the same second.
         tokio::time::sleep(Duration::from_secs(2)).await;
         for _ in 0..jobs.div_ceil(TASKS) {

@@ -3,10 +3,8 @@
 
 use std::sync::Arc;
 
-use axum::body::Body;
-use axum::routing::post;
 use futures::stream::BoxStream;
-use muster_channel::{CredentialError, Handover, MESSAGE_BYTES_MAX, RELAY_MESSAGE_BYTES_MAX, REPLY_BYTES_MAX};
+use muster_channel::{Handover, MESSAGE_BYTES_MAX, RELAY_MESSAGE_BYTES_MAX, REPLY_BYTES_MAX};
 use muster_proto::wire::controller_server::{Controller, ControllerServer};
 use muster_proto::wire::discovery_server::DiscoveryServer;
 use muster_proto::wire::node_sessions_server::{NodeSessions, NodeSessionsServer};
@@ -83,13 +81,7 @@ pub(crate) fn client_routes(controller: Arc<ControllerContext>) -> Routes {
     let routes = Routes::new(ListingService { inner, answers }).add_service(sessions).add_service(discovery);
     let relay =
         RelayServer::new(RelayService::new(controller.clone())).max_decoding_message_size(RELAY_MESSAGE_BYTES_MAX);
-    add_pages(refuse_old_nodes(routes.add_service(relay)), controller)
-}
-
-/// Nodes of the first release open their session with another method. They log the message of its status.
-fn refuse_old_nodes(routes: Routes) -> Routes {
-    let too_old = async || Status::unimplemented(CredentialError::TooOld.to_string()).into_http::<Body>();
-    routes.into_axum_router().route("/muster.wire.Controller/Session", post(too_old)).into()
+    add_pages(routes.add_service(relay), controller)
 }
 
 /// The Raft port.

@@ -19,7 +19,7 @@ pub struct ConfigVersion {
     pub number: u64,
     /// Without secrets.
     pub files: ConfigFiles,
-    /// Whether keys that the files do not set have Slurm's defaults. An upgraded cluster keeps those of its first release.
+    /// Whether keys that the files do not set have Slurm's defaults. At feature level 14, not every cluster has them.
     pub has_slurms_defaults: bool,
 }
 

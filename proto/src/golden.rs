@@ -63,7 +63,7 @@ mod tests {
     use crate::wire::{Age, StoredConfig};
 
     fn sample() -> Sample {
-        Sample::of(&StoredConfig { cluster_id: vec![1].into(), generation: 2, version: 3 })
+        Sample::of(&StoredConfig { cluster_id: vec![1].into(), generation: 2, version: 3, has_slurms_defaults: false })
     }
 
     #[test]

@@ -5,13 +5,14 @@
 . "$(dirname "$0")/../lib/outages.sh"
 start_site plain
 
-# A copy of the program gets an older version. The compiler may have stored the last character of that text apart.
+# A copy of the program gets the version of the previous release. The compiler may have stored the last character of that text apart.
 version=$(muster-noded --version | sed 's/.* \(.*\))/\1/')
 prefix=${version:0:4}
-sed "s/${prefix//./\\.}/0.0./g" "$BIN/muster-noded" | install /dev/stdin "$DIR/muster-noded"
+previous=0.$((${prefix:2:1} - 1)).
+sed "s/${prefix//./\\.}/$previous/g" "$BIN/muster-noded" | install /dev/stdin "$DIR/muster-noded"
 kill_daemons n1
 start n1 "$DIR/muster-noded" -D -N n1
-advised 'warning versions n1: 0\.0\.' 'finish the upgrade: muster upgrade check'
+advised "warning versions n1: ${previous//./\\.}" 'finish the upgrade: muster upgrade check'
 must muster upgrade check
 expect_part 'muster upgrade nodes' "$OUT"
 install "$BIN/muster-noded" "$DIR/muster-noded"

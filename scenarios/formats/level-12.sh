@@ -5,7 +5,7 @@
 . "$(dirname "$0")/recorded.bash"
 expect_stores_to_continue 2-level-12
 
-# An upgrade changes no default: a job is suspended without SIGTSTP.
+# Until the upgrade is finished, the cluster keeps its defaults: a job is suspended without SIGTSTP.
 submit alice -o "$WORK/signals" --wrap 'trap "echo TSTP" TSTP; echo $$; while :; do sleep 1000 & wait; done'
 await 15 '[0-9]*' cat "$WORK/signals"
 script=$(<"$WORK/signals")

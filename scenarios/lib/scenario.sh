@@ -9,7 +9,7 @@ if [ $$ -ne 1 ]; then
     echo "scenarios need root and namespaces"
     exit 77
   fi
-  if grep -qE '^(start_site confined|confine_machines)' "$0"; then isolate=("$SCENARIOS/../deploy/lib/in-cgroups" "${isolate[@]}"); fi
+  if grep -qE '^(start_site confined|confine_machines|# It has cgroups of its own)' "$0"; then isolate=("$SCENARIOS/../deploy/lib/in-cgroups" "${isolate[@]}"); fi
   exec "${isolate[@]}" bash "$0" </dev/null
 fi
 

@@ -193,7 +193,7 @@ impl Client {
     pub async fn call_stale(&self, body: request::Body) -> Result<(reply::Body, Age), CallError> {
         let encoded = self.transport.encode(body, |request| request.stale = true);
         let (body, age) = self.answer(Question::new(encoded)).await?;
-        // An older controller does not know stale reads, and its answer is current.
+        // An answer that needs no state has no age.
         Ok((body, age.unwrap_or_default()))
     }
 

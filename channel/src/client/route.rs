@@ -198,7 +198,7 @@ impl RouteFinder {
 async fn probe(channel: &Channel) -> bool {
     match client(channel).probe(Padding { bytes: vec![0; PROBE_BYTES].into() }).await {
         Ok(_) => true,
-        // A refusal is an answer too, as from a controller that is older or has no room. A failure of the connection has a source.
+        // A refusal is an answer too, as from a controller that has no room. A failure of the connection has a source.
         Err(status) => status.source().is_none(),
     }
 }

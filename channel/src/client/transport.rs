@@ -94,7 +94,7 @@ impl Transport {
         let id = self.platform.random.id();
         let mut request = Request {
             request_id: id.to_vec().into(),
-            valid_until_ms: (self.platform.wall_ms)() + VALIDITY_MS,
+            release: env!("CARGO_PKG_VERSION").to_owned(),
             host: self.options.host.clone(),
             program: self.options.program.clone(),
             body: Some(body),

@@ -13,8 +13,6 @@ use crate::names::is_for_controller;
 
 /// Largest credential that is read, bytes. Ours have some 300, and with `use_client_ids` also the groups of the user.
 pub(crate) const CREDENTIAL_BYTES_MAX: usize = 64 * 1024;
-/// What the programs of the first release call every controller.
-const FIRST_RELEASE_AUDIENCE: &str = "controller";
 
 /// The sender of a request, as its credential proves.
 #[derive(Clone, Debug, PartialEq)]
@@ -47,9 +45,6 @@ pub enum CredentialError {
     /// It is for another controller, or for none by name.
     #[error("credential is for another controller")]
     AnotherController,
-    /// It is from the first release, whose credentials named no controller and so could be replayed at another one.
-    #[error("this program is too old for the cluster: install the controllers' version of Muster on this host")]
-    TooOld,
     /// It was made for another request, cluster or receiver.
     #[error("credential is bound to another {0}")]
     Bound(&'static str),
@@ -65,7 +60,7 @@ pub trait Credentials: Send + Sync + 'static {
     /// The payload, uid and gid of a credential.
     ///
     /// # Errors
-    /// Everything but `Bound`, `AnotherController` and `TooOld`.
+    /// Everything but `Bound` and `AnotherController`.
     fn unwrap(&self, credential: &[u8]) -> Result<(Vec<u8>, u32, u32), CredentialError>;
     /// Also returns the user, if the credential describes it.
     ///
@@ -141,9 +136,6 @@ pub async fn verify(
     if claim.audience != expect.audience {
         if is_for_controller(&claim.audience) && is_for_controller(expect.audience) {
             return Err(CredentialError::AnotherController);
-        }
-        if claim.audience == FIRST_RELEASE_AUDIENCE && is_for_controller(expect.audience) {
-            return Err(CredentialError::TooOld);
         }
         return Err(CredentialError::Bound("receiver"));
     }

@@ -24,11 +24,8 @@ pub async fn test_key_sample(credentials: &Arc<dyn Credentials>, sample: &Signed
         Ok(_) | Err(CredentialError::Replayed) => KeyVerdict::Accepted,
         Err(CredentialError::Invalid(_)) => KeyVerdict::OtherKey,
         Err(CredentialError::Expired) => KeyVerdict::OtherTime,
-        Err(
-            CredentialError::Unavailable(_)
-            | CredentialError::AnotherController
-            | CredentialError::TooOld
-            | CredentialError::Bound(_),
-        ) => KeyVerdict::Untested,
+        Err(CredentialError::Unavailable(_) | CredentialError::AnotherController | CredentialError::Bound(_)) => {
+            KeyVerdict::Untested
+        }
     }
 }

@@ -103,7 +103,7 @@ impl Applicant {
         let mut request = Enroll { configless, ..Enroll::default() };
         if let Some(tls) = Tls::of_home(&self.home, Role::Node, &self.platform)? {
             request.renewed_node = tls.name().to_owned();
-            // Controllers before 0.4.0 renew only a certificate that is shown. But one that is refused ends the connection.
+            // `muster_clients=mutual` needs the certificate. But one that is refused ends the connection.
             let as_node = self.platform.clone().with_tls(Some(&tls));
             if discovered.accepts(&as_node).await {
                 discovered.platform = as_node;

@@ -111,7 +111,6 @@ async fn signed(credentials: &Arc<dyn Credentials>, id: [u8; 16]) -> Signed {
     let id = bytes::Bytes::copy_from_slice(&id);
     let request = Request {
         request_id: id.clone(),
-        valid_until_ms: (Platform::real().wall_ms)() + 60_000,
         body: Some(request::Body::ListJobs(ListJobs::default())),
         ..Request::default()
     };
@@ -122,7 +121,8 @@ async fn signed(credentials: &Arc<dyn Credentials>, id: [u8; 16]) -> Signed {
         sender: "client".into(),
         ..Claim::default()
     };
-    seal(credentials, request.encode_to_vec(), claim).await.expect("munged answers")
+    let signed = seal(credentials, request.encode_to_vec(), claim).await.expect("munged answers");
+    Signed { age_ms: Some(0), ..signed }
 }
 
 async fn send(site: &Site, signed: Signed) -> reply::Body {

@@ -64,9 +64,6 @@ async fn add_running_steps(reach: &Reach, records: &mut JobRecords) -> Option<St
         Err(refusal) if refusal.error == errno::ESLURM_ACCESS_DENIED => {
             "you are not allowed to see them, because you may not cancel this job".to_owned()
         }
-        Err(refusal) if refusal.error == errno::SLURM_UNEXPECTED_MSG_ERROR => {
-            "the controller is older than this command; use sstat".to_owned()
-        }
         Err(refusal) => refusal.text,
     };
     Some(format!("WARNING: The figures lack running steps: {why}.\n"))

@@ -11,7 +11,6 @@ impl Site {
             let reach = self.reach(reporter).ok()?;
             let nodes = block_on(reach.client.named_nodes(function)).ok()?.nodes;
             let names: Vec<String> = nodes.into_iter().filter_map(|node| node.row).map(|row| row.name).collect();
-            // An older controller answers a function with no nodes.
             (!names.is_empty()).then_some(names)
         })
     }

@@ -9,7 +9,7 @@ use muster_proto::wire::{
     ListReservations, ListShares, ListSteps, LiveUse, MeasureJobs, NodeList, PartitionInfo, PriorityList, RecordList,
     ReportUsage, ReservationList, ShareInfo, StepList, UsageReport, reply, request,
 };
-use prost::{DecodeError, Message};
+use prost::DecodeError;
 
 use super::{Client, Refusal, unexpected};
 
@@ -86,18 +86,15 @@ impl Client {
         }
     }
 
-    /// Both in one request. A controller of an older version needs a second one.
+    /// Both in one request.
     pub(crate) async fn nodes_and_partitions(&self) -> Result<(NodeList, Vec<PartitionInfo>), Refusal> {
         let question = ListNodes { with_partitions: true, ..ListNodes::default() };
         let mut list = match self.call(request::Body::ListNodes(question)).await {
             Ok(reply::Body::Nodes(list)) => list,
             other => return Err(refusal(other)),
         };
-        let partitions = match list.partitions.take() {
-            Some(sent) => sent.partitions,
-            None => self.partitions().await?,
-        };
-        Ok((list, partitions))
+        let sent = list.partitions.take().ok_or_else(|| refusal(Err(unexpected())))?;
+        Ok((list, sent.partitions))
     }
 
     pub(crate) async fn reservations(&self) -> Result<ReservationList, Refusal> {
@@ -150,12 +147,10 @@ impl From<DecodeError> for Refusal {
 }
 
 fn packed(answer: Result<reply::Body, CallError>, cluster: &str) -> Result<PackedJobs, Refusal> {
-    let list = match answer {
-        Ok(reply::Body::PackedJobs(list)) => list,
-        Ok(reply::Body::Jobs(list)) => list.encode_to_vec().into(),
-        other => return Err(refusal(other)),
-    };
-    Ok(PackedJobs::read(list, cluster)?)
+    match answer {
+        Ok(reply::Body::PackedJobs(list)) => Ok(PackedJobs::read(list, cluster)?),
+        other => Err(refusal(other)),
+    }
 }
 
 fn refusal(answer: Result<reply::Body, CallError>) -> Refusal {

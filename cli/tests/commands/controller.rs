@@ -12,6 +12,7 @@ use muster_proto::wire::{
     Done, Failure, JobInfo, JobList, JobNow, LicenseList, NodeList, PartitionList, Request, ReservationList, ShareList,
     StepInfo, StepList, Submitted, reply, request, wait_job,
 };
+use prost::Message;
 use tonic::Status;
 use tonic::codegen::BoxFuture;
 
@@ -48,13 +49,15 @@ fn waits_for_end(question: &request::Body) -> bool {
 
 fn answer(question: request::Body, program: &str) -> reply::Body {
     let now_ms = world::NOW_MS;
-    let jobs = |jobs: Vec<JobInfo>, targets: &[JobTarget]| {
-        let jobs = jobs_of(jobs, targets);
-        reply::Body::Jobs(JobList { jobs, now_ms, ..JobList::default() })
+    let jobs = |jobs: Vec<JobInfo>, targets: &[JobTarget], is_packed: bool, page_end| {
+        let list = JobList { jobs: jobs_of(jobs, targets), now_ms, page_end, ..JobList::default() };
+        if is_packed { reply::Body::PackedJobs(list.encode_to_vec().into()) } else { reply::Body::Jobs(list) }
     };
     match question {
-        request::Body::ListJobs(list) => jobs(world::queue(), &list.targets),
-        request::Body::ListHistory(list) => jobs(world::history(), &list.targets),
+        request::Body::ListJobs(list) => jobs(world::queue(), &list.targets, list.packed, None),
+        request::Body::ListHistory(list) => {
+            jobs(world::history(), &list.targets, list.packed, list.page.map(|_| Default::default()))
+        }
         request::Body::ListSteps(list) => {
             let is_meant = |step: &StepInfo| {
                 let id = step.step.as_ref().and_then(|step| step.spec.as_ref()).map(|spec| spec.step_id);
@@ -66,7 +69,8 @@ fn answer(question: request::Body, program: &str) -> reply::Body {
             reply::Body::Steps(StepList { steps, now_ms })
         }
         request::Body::ListNodes(_) => {
-            reply::Body::Nodes(NodeList { nodes: world::nodes(), now_ms, ..NodeList::default() })
+            let partitions = Some(PartitionList { partitions: world::partitions() });
+            reply::Body::Nodes(NodeList { nodes: world::nodes(), now_ms, partitions, ..NodeList::default() })
         }
         request::Body::ListPartitions(_) => reply::Body::Partitions(PartitionList { partitions: world::partitions() }),
         request::Body::ListReservations(_) => reply::Body::Reservations(ReservationList::default()),

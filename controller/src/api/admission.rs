@@ -68,7 +68,7 @@ impl Call<'_> {
             return Err(Refusal::slurm(errno::ESLURM_INVALID_HET_JOB_COMP_TOO_LARGE));
         }
         let mut spec = spec.ok_or_else(|| Refusal::slurm(errno::SLURM_UNEXPECTED_MSG_ERROR))?;
-        // It comes as a batch job without a script, so that an older controller refuses it.
+        // It comes as a batch job without a script.
         if spec.request.external {
             if !script.is_empty() || spec.script.is_some() {
                 return Err(Refusal::slurm(errno::ESLURM_INVALID_EXTERNAL_JOB));

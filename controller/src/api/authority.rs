@@ -114,8 +114,8 @@ impl Call<'_> {
             return Ok(());
         }
         Err(failed(format!(
-            "these nodes have not followed the last stage: {}. Their logs say why. Upgrade a node that is older than the \
-             controllers, set one DOWN that has failed with jobs, and try again",
+            "these nodes have not followed the last stage: {}. Their logs say why. Set a node DOWN that has \
+             failed with jobs, and try again",
             hostlist::fold_sorted(&awaited)
         )))
     }

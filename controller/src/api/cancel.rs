@@ -10,7 +10,7 @@ use crate::request::Refusal;
 impl Call<'_> {
     pub(super) async fn cancel_jobs(&self, mut request: CancelJobs) -> ApiResult {
         let conditions = conditions_of(&request).map_err(|why| invalid(format!("a condition is wrong: {why}")))?;
-        // An older scancel sends this for `-w ""`.
+        // An empty condition, as of `-w ""`, must not mean all jobs.
         if conditions.are_absent() && request.targets.is_empty() {
             return Err(invalid("name a job, or give a condition that is not empty"));
         }

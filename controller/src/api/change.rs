@@ -69,7 +69,7 @@ impl Call<'_> {
     }
 
     pub(super) async fn send(&self, command: Command) -> Result<Answer, Refusal> {
-        let proposal = Box::pin(self.member.proposer.propose(command, self.caller.valid_until));
+        let proposal = Box::pin(self.member.proposer.propose(command, Some(self.caller.valid_until)));
         let outcome = unless_cut_off(self.member, proposal).await;
         let outcome = outcome.ok_or_else(|| Refusal::OutcomeUnknown("this controller has lost its quorum".into()))?;
         let outcome = outcome.map_err(|why| match Refusal::from(why) {

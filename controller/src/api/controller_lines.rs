@@ -12,6 +12,7 @@ use prost::Message;
 use tokio::time::timeout;
 
 use super::call::Call;
+use crate::settings::VERSION;
 
 /// Longest wait for a controller at its new address.
 const PING: Duration = Duration::from_secs(2);
@@ -60,6 +61,7 @@ impl Call<'_> {
             request_id: id.clone().into(),
             host: controller.name().to_owned(),
             program: "muster-controller".to_owned(),
+            release: VERSION.to_owned(),
             body: Some(request::Body::Ping(Ping {})),
             ..Request::default()
         };

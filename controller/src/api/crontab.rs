@@ -68,7 +68,7 @@ impl Call<'_> {
     }
 }
 
-/// A cluster that was founded before this rule keeps its crontabs.
+/// Only a change needs this. Installed crontabs go on, and can be removed.
 fn takes_crontabs(cluster: &Cluster) -> bool {
     !cluster.has_slurms_defaults() || cluster.config().is_some_and(|it| it.conf.has_word(&SCRON_ENABLE))
 }

@@ -23,8 +23,6 @@ pub(super) async fn route(
     use request::Body;
     let result = match body {
         Body::Ping(_) => Ok(pong(controller)),
-        // A client that gets no token sends a credential with each request.
-        Body::GetSessionToken(_) => Err(Refusal::denied()),
         Body::InitCluster(request) => Box::pin(init::found(controller, caller, request)).await,
         body => {
             let member = controller.member().ok_or_else(|| not_a_member(controller))?;

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::Map;
-use muster_channel::{CredentialError, Peer, Share};
+use muster_channel::{Peer, Share};
 use muster_dialect::errno;
 use muster_proto::wire::watched::Kind as MessageKind;
 use muster_proto::wire::{Signed, Watched, request};
@@ -60,11 +60,7 @@ impl ApiServer {
             Ok((stream, view)) => {
                 muster_channel::spawn(stream.run(view, out));
             }
-            Err(Refusal::Failed(mut failure)) => {
-                // `muster watch` of the first release prints a message only if it has one of Slurm's error numbers.
-                if failure.message == CredentialError::TooOld.to_string() {
-                    failure.error = errno::SLURM_PROTOCOL_VERSION_ERROR.code;
-                }
+            Err(Refusal::Failed(failure)) => {
                 let refused = Watched { failure: Some(failure), ..Watched::default() };
                 out.try_send((Ok(refused), None)).expect("a new channel has room");
             }

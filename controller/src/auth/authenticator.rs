@@ -24,7 +24,7 @@ use crate::services::{Counters, add_one};
 
 /// Length of a request id, bytes.
 const REQUEST_ID_BYTES: usize = 16;
-/// Longest host or program name, bytes.
+/// Longest name of a host, a program or a release, bytes.
 const NAME_BYTES_MAX: usize = 256;
 
 /// See the module.
@@ -47,8 +47,8 @@ pub(crate) struct Authenticator {
 impl Authenticator {
     /// Authenticates `signed`, and decodes the request in it.
     pub(crate) async fn authenticate(&self, signed: &Signed, peer: &Peer) -> Result<(Caller, request::Body), Refusal> {
-        let left = |age_ms: u64| Duration::from_millis(VALIDITY_MS.saturating_sub(age_ms));
-        let valid_until = signed.age_ms.map(|age_ms| Instant::now() + left(age_ms));
+        let left_ms = VALIDITY_MS.saturating_sub(signed.age_ms.unwrap_or(0));
+        let valid_until = Instant::now() + Duration::from_millis(left_ms);
         let web_token = Bearer::token_in(&signed.credential);
         let mut token_user = None;
         let mut speaker = match &web_token {
@@ -69,11 +69,13 @@ impl Authenticator {
             speaker.claim.request_id = request.request_id.clone();
         }
         self.check(&request, &speaker)?;
-        let Some(body) = request.body else { return Err(self.garbage("a request of an unknown kind")) };
+        let Some(body) = request.body else { return Err(self.unknown_kind(&request.release)) };
+        if signed.age_ms.is_none() && needs_age(&body) {
+            return Err(Refusal::too_old());
+        }
         let hash =
             Sha256::digest(if request.content_hash.is_empty() { &signed.request } else { &request.content_hash });
-        let key =
-            RequestKey { id: request.request_id, hash: hash.to_vec().into(), valid_until_ms: request.valid_until_ms };
+        let key = RequestKey { id: request.request_id, hash: hash.to_vec().into(), valid_until_ms: 0 };
         let caller = Caller {
             uid: speaker.uid,
             gid: speaker.gid,
@@ -213,7 +215,19 @@ impl Authenticator {
         if request.host.len() > NAME_BYTES_MAX || request.program.len() > NAME_BYTES_MAX {
             return Err(self.garbage("a host or program name is too long"));
         }
+        if request.release.len() > NAME_BYTES_MAX {
+            return Err(self.garbage("the name of a release is too long"));
+        }
         Ok(())
+    }
+
+    /// The previous release names none, but sends no unknown kind either. So such a request is of an even older one.
+    fn unknown_kind(&self, release: &str) -> Refusal {
+        if release.is_empty() {
+            return Refusal::too_old();
+        }
+        let controller = &self.controller;
+        self.garbage(&format!("controller {controller} does not know this request of Muster {release}: upgrade it"))
     }
 
     fn garbage(&self, why: &str) -> Refusal {
@@ -221,6 +235,12 @@ impl Authenticator {
         let error = errno::SLURM_UNEXPECTED_MSG_ERROR;
         Refusal::with(error, format!("{}: {why}", error.text()))
     }
+}
+
+/// Without its age, a late repeat could be carried out twice. Streams and the requests between controllers have none.
+fn needs_age(body: &request::Body) -> bool {
+    use request::Body;
+    !matches!(body, Body::Watch(_) | Body::SaveSnapshot(_) | Body::JoinCluster(_) | Body::Ping(_))
 }
 
 fn speaker_for(user: &User) -> Speaker {

@@ -4,6 +4,7 @@
 
 use muster_channel::tls::{Identity, Role};
 use muster_dialect::{errno, hostlist};
+use muster_model::cluster::Feature;
 
 use super::{ControllerContext, ReplicaContext};
 use crate::request::{Caller, Refusal};
@@ -13,7 +14,7 @@ const KEY: &str = "muster_admin_hosts";
 /// Besides the hosts of the controllers.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum AdminHosts {
-    /// The cluster is older than this rule, and its site has not decided.
+    /// The cluster is older than this rule, and its site has not decided. It counts as `All` until the upgrade is finished.
     Undecided,
     All,
     Named(Vec<String>),
@@ -27,13 +28,14 @@ impl AdminHosts {
         }
         let config = member.config();
         let set = config.as_ref().and_then(|config| config.conf.slurmctld_parameters.get(KEY));
-        Self::read(set.map(String::as_str), member.local.read(|cluster| cluster.meta().founded_level != 0))
+        let has_default = member.local.read(|it| it.has(Feature::SameDefaults) || it.meta().founded_level != 0);
+        Self::read(set.map(String::as_str), has_default)
     }
 
     /// `set`: host lists, joined by `+`. One that is not valid names no host.
-    fn read(set: Option<&str>, is_new_cluster: bool) -> Self {
+    fn read(set: Option<&str>, has_default: bool) -> Self {
         match set {
-            None if !is_new_cluster => Self::Undecided,
+            None if !has_default => Self::Undecided,
             Some(all) if all.eq_ignore_ascii_case("all") => Self::All,
             Some(none) if none.eq_ignore_ascii_case("none") => Self::Named(Vec::new()),
             _ => Self::Named(set.unwrap_or_default().split('+').flat_map(hostlist::parse).flatten().collect()),
@@ -52,6 +54,18 @@ impl AdminHosts {
         Err(Refusal::with(errno::SLURM_ERROR, why))
     }
 
+    /// Refuses a caller who would lose the rights of an admin host by finishing the upgrade, and could not get them back.
+    pub(crate) fn require_after_upgrade(&self, caller: &Caller) -> Result<(), Refusal> {
+        if *self != Self::Undecided || Self::read(None, true).require(caller).is_ok() {
+            return Ok(());
+        }
+        let why = format!(
+            "this host would be no admin host after the upgrade: run this on the host of a controller, or first add \
+             {KEY} to SlurmctldParameters"
+        );
+        Err(Refusal::with(errno::SLURM_ERROR, why))
+    }
+
     fn has(&self, shown: Option<&Identity>) -> bool {
         let Self::Named(names) = self else { return true };
         shown.is_some_and(|it| it.role == Role::Replica || (it.role == Role::Node && names.contains(&it.name)))
@@ -63,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_new_cluster_trusts_its_controllers_and_an_upgraded_one_every_host() {
+    fn the_default_trusts_the_controllers_and_an_undecided_cluster_every_host() {
         let hosts = [(Role::Replica, "c1"), (Role::Node, "login2"), (Role::Node, "n1"), (Role::Client, "login2")];
         let allowed = |set, is_new| {
             let identity =

@@ -46,7 +46,7 @@ impl ReplicaContext {
     }
 }
 
-/// This also finds what the nodes of older releases know, whose tokens have no index.
+/// A node can have an order that is newer than the index in its token.
 fn was_never_started(cluster: &Cluster, attempt: &KnownAttempt) -> bool {
     let meta = cluster.meta();
     // An earlier generation may have started it.

@@ -107,6 +107,7 @@ impl JoinRequest {
             request_id: id.clone().into(),
             host: controller.name().to_owned(),
             program: "muster-controller".to_owned(),
+            release: VERSION.to_owned(),
             body: Some(request::Body::JoinCluster(join)),
             ..Request::default()
         };

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use muster_channel::NODE_MESSAGE_BYTES_MAX;
 use muster_model::cluster::dispatch::{NodeOrder, wanted};
-use muster_model::cluster::{BLOB_BYTES_MAX, BlobKey, Cluster, Event, Feature};
+use muster_model::cluster::{BLOB_BYTES_MAX, BlobKey, Cluster, Event};
 use muster_proto::durable::{RecordRefused, RecordStepExit, StepExit, command};
 use muster_proto::wire::{Order, order};
 use prost::Message;
@@ -245,9 +245,6 @@ fn send(term: &Term, link: &NodeLink, node: u32, draft: Draft) -> Result<bool, c
         let why = format!("its order has {} bytes, and {NODE_MESSAGE_BYTES_MAX} is the limit", order.encoded_len());
         return Err(unlaunched(term, order, why));
     }
-    if !Feature::SecurityLabels.is_in(link.feature_level) && needs_security_label(term, &order) {
-        return Err(unlaunched(term, order, "the node's daemon is too old for SELinux and AppArmor".to_owned()));
-    }
     tracing::debug!(
         target: "flag::Agent",
         job = %term.job_text(sluid), node = term.node_name(node), order = %order.kind(), "Agent"
@@ -255,17 +252,6 @@ fn send(term: &Term, link: &NodeLink, node: u32, draft: Draft) -> Result<bool, c
     // A job that starts after `scontrol reconfigure` gets the new prolog, however far the hand-over has come.
     let has_config = term.member.config().is_none_or(|config| link.hand_over(&config));
     Ok(has_config && link.order(order))
-}
-
-/// An older node would run such tasks unconfined.
-fn needs_security_label(term: &Term, order: &Order) -> bool {
-    let job = match &order.body {
-        Some(order::Body::PrepareAttempt(prepare)) => &prepare.spec,
-        Some(order::Body::LaunchStep(launch)) => &launch.job,
-        _ => return false,
-    };
-    job.iter().any(|job| !job.selinux_context().is_empty())
-        || term.member.config().is_some_and(|config| config.conf.apparmor_profile().is_some())
 }
 
 /// Ends the step or attempt whose order cannot be sent.

@@ -1,7 +1,7 @@
 //! `InactiveLimit`: ends an allocation whose `salloc` or `srun` has stopped sending keepalives.
 //!
-//! Only a command that this leader has heard can fall silent. So nothing happens to `salloc --no-shell`, to an older command, or
-//! to one that has not found the new leader. Silence is counted in rounds, so a leader that stood still has counted none.
+//! Only a command that this leader has heard can fall silent. So nothing happens to `salloc --no-shell`, or
+//! to a command that has not found the new leader. Silence is counted in rounds, so a leader that stood still has counted none.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -104,8 +104,8 @@ async fn take(term: &Term, step: Step) -> bool {
     taken.is_ok()
 }
 
-/// If another release has applied a part of the log, this one may compute other rows from it, as it does for some
-/// entries that 0.3.0 has applied at feature level 10. So a new controller of an upgraded cluster starts from a snapshot.
+/// If another release has applied a part of the log, this one may compute other rows from it, or refuse its level.
+/// So a new controller of an upgraded cluster starts from a snapshot.
 async fn add_learner(term: &Term, peer: Peer) -> Result<(), MemberError> {
     let replica = &term.member.local.replica;
     let is_upgraded = term.member.local.read(|cluster| cluster.meta().founded_level < cluster.understands());

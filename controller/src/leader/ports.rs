@@ -28,8 +28,6 @@ const CONNECT_MAX: Duration = Duration::from_secs(4);
 const DETAIL_CHARS_MAX: usize = 200;
 /// Nodes that are asked about a port that the leader cannot reach.
 const PEERS_MAX: usize = 3;
-/// An older node does not say whether its connection was accepted or refused.
-const PEER_LEVEL_MIN: u32 = 13;
 
 /// The last probe of one node.
 struct Probe {
@@ -101,8 +99,7 @@ async fn probe_round(term: &Term, probes: &mut Probes) {
 /// The nodes that can be asked about others, by index. If the leader reaches no port, the fault is the site's, and there are none.
 fn peers(term: &Term, probes: &Probes) -> BTreeMap<u32, NodeLink> {
     let open = probes.iter().filter(|(_, it)| matches!(it.port, Port::Open));
-    let links = open.filter_map(|(node, _)| Some((*node, term.member.sessions.link(*node)?)));
-    links.filter(|(_, link)| link.feature_level >= PEER_LEVEL_MIN).collect()
+    open.filter_map(|(node, _)| Some((*node, term.member.sessions.link(*node)?))).collect()
 }
 
 async fn probe(term: &Term, node: u32, peers: &BTreeMap<u32, NodeLink>) -> Probe {

@@ -196,6 +196,5 @@ fn peers_of(term: &Term, suspect: u32, limits: Limits) -> Vec<NodeLink> {
     let mut nodes = term.member.sessions.nodes();
     nodes.sort_by_key(|node| node.abs_diff(suspect));
     let heard = nodes.into_iter().filter(|node| *node != suspect && silence_of(term, *node) < limits.beat * 3 / 2);
-    let links = heard.filter_map(|node| term.member.sessions.link(node));
-    links.filter(|link| Feature::JobRecovery.is_in(link.feature_level)).take(PEERS_MAX).collect()
+    heard.filter_map(|node| term.member.sessions.link(node)).take(PEERS_MAX).collect()
 }

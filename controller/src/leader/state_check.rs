@@ -62,11 +62,7 @@ fn sample(term: &Term) -> Vec<u32> {
 /// `None`: the node does not answer.
 async fn ask(term: &Term, node: u32) -> Option<Generation> {
     let answer = timeout(ANSWER_MAX, summon::call(term, node)).await.ok()??;
-    let Some(newest) = answer.newest else {
-        // A node of an older release says what it knows only when it opens its session.
-        timeout(ANSWER_MAX, until_session(term, node)).await.ok()?;
-        return Some(Generation::Own);
-    };
+    let newest = answer.newest?;
     if newest.generation > term.member.local.identity.generation {
         return Some(Generation::Newer);
     }
@@ -79,10 +75,4 @@ async fn ask(term: &Term, node: u32) -> Option<Generation> {
     }
     term.member.compare_with_node(&term.controller, term.number, &term.node_name(node)?, &newest, &[]).await;
     Some(Generation::Own)
-}
-
-async fn until_session(term: &Term, node: u32) {
-    while term.member.sessions.link(node).is_none() {
-        sleep(POLL_INTERVAL).await;
-    }
 }

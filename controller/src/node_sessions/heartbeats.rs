@@ -126,6 +126,11 @@ impl NodeHeartbeats {
         self.lock().refusals.get(&node).cloned()
     }
 
+    /// The nodes whose last such refusal is `why`.
+    pub(crate) fn refused_for(&self, why: &str) -> Vec<u32> {
+        self.lock().refusals.iter().filter(|(_, last)| *last == why).map(|(node, _)| *node).collect()
+    }
+
     pub(crate) fn problem_received(&self, node: u32, problem: &str) {
         self.lock().problems.insert(node, problem.to_owned());
     }

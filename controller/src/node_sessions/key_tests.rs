@@ -105,7 +105,7 @@ mod tests {
     fn a_node_that_keeps_differing_from_the_leader_and_half_of_the_nodes_is_outvoted() {
         assert_eq!(outvoted(&["yn", "yn"]), [1]);
         assert_eq!(outvoted(&["nyy", "", "nyy"]), [0]);
-        assert_eq!(outvoted(&["yn---", "yn---"]), [1], "older nodes do not vote");
+        assert_eq!(outvoted(&["yn---", "yn---"]), [1], "nodes without a verdict do not vote");
         assert_eq!(outvoted(&["yyyy", "nnnn", "ynnn", "yyyn", "yyyn"]), [3], "a rotation has missed it");
     }
 

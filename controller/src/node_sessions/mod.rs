@@ -28,5 +28,5 @@ pub(crate) use key_tests::KeyTests;
 pub(crate) use outbound::{Outbound, message};
 pub(crate) use pace::Pace;
 pub(crate) use redirects::Redirects;
-pub(crate) use refusal::drain_refused;
+pub(crate) use refusal::{TOO_OLD, drain_refused};
 pub(crate) use sessions::{NodeLink, NodeSessions};

@@ -28,8 +28,6 @@ pub(crate) struct NodeLink {
     pub(crate) number: u64,
     pub(crate) opened_at: Instant,
     pub(crate) epoch: u64,
-    /// The newest that the node's program supports; 0: older than level 9.
-    pub(crate) feature_level: u32,
     /// The interval of heartbeats that the node was told.
     heartbeat_ms: u32,
     /// The newest version of the configuration that the node has, or that is on its way to it.
@@ -133,7 +131,6 @@ impl NodeSessions {
         epoch: u64,
         heartbeat_ms: u32,
         config_version: u64,
-        feature_level: u32,
         outbound: Outbound,
     ) -> (u64, watch::Receiver<bool>) {
         let ended = Arc::new(watch::Sender::new(false));
@@ -148,7 +145,6 @@ impl NodeSessions {
             number,
             opened_at: Instant::now(),
             epoch,
-            feature_level,
             heartbeat_ms,
             config_version,
             host_config,
@@ -272,8 +268,8 @@ mod tests {
     async fn a_shorter_interval_ends_only_the_sessions_that_do_not_have_it() {
         let sessions = NodeSessions::default();
         let (outbound, _frames) = Outbound::open();
-        let (_, old) = sessions.open(1, 1, 5_000, 1, 0, outbound.clone());
-        let (_, new) = sessions.open(2, 1, 500, 1, 0, outbound);
+        let (_, old) = sessions.open(1, 1, 5_000, 1, outbound.clone());
+        let (_, new) = sessions.open(2, 1, 500, 1, outbound);
         sessions.end_slower_than(500);
         assert_eq!((*old.borrow(), *new.borrow(), sessions.nodes()), (true, false, vec![2]));
     }
@@ -282,8 +278,8 @@ mod tests {
     async fn a_newer_session_ends_the_older_one_and_is_not_closed_with_it() {
         let sessions = NodeSessions::default();
         let (outbound, _frames) = Outbound::open();
-        let (first, first_end) = sessions.open(3, 1, 500, 1, 0, outbound.clone());
-        let (second, second_end) = sessions.open(3, 1, 500, 1, 0, outbound);
+        let (first, first_end) = sessions.open(3, 1, 500, 1, outbound.clone());
+        let (second, second_end) = sessions.open(3, 1, 500, 1, outbound);
         assert!(*first_end.borrow() && !*second_end.borrow());
         sessions.close(3, first);
         assert_eq!(sessions.link(3).unwrap().number, second);

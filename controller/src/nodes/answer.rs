@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use muster_model::cluster::Feature;
 use muster_model::config::InForce;
 use muster_proto::wire::to_node::Body as NodeMessage;
 use muster_proto::wire::{Hello, Registered, SessionRedirect, SessionRefused, StoredConfig};
@@ -17,7 +18,8 @@ pub(super) struct RegisteredNode {
     pub(super) node: u32,
     pub(super) epoch: u64,
     pub(super) name: String,
-    pub(super) feature_level: u32,
+    /// As the node was told.
+    pub(super) has_slurms_defaults: bool,
     /// The term in which it was registered. The session ends with it.
     pub(super) term: u64,
 }
@@ -35,7 +37,10 @@ pub(super) fn welcome(
         let node = cluster.nodes.by_name(&name)?;
         let config = cluster.config()?;
         let heartbeat_ms = heartbeat_ms(controller.settings.timers.heartbeat, &config.conf);
-        let has_files = is_in_force(&held, &member.local.identity, config.version) && !may_have_secrets(hello, config);
+        // A node takes its defaults only together with the files.
+        let has_defaults = held.has_slurms_defaults || !cluster.has(Feature::SameDefaults);
+        let has_version = is_in_force(&held, &member.local.identity, config.version);
+        let has_files = has_version && has_defaults && !may_have_secrets(hello, config);
         Some(Registered {
             fencing_token: Some(member.local.fencing_token(term)),
             node: node.index(),
@@ -59,7 +64,7 @@ pub(super) fn welcome(
         epoch: registered.epoch,
         member: member.clone(),
         name,
-        feature_level: hello.feature_level,
+        has_slurms_defaults: registered.has_slurms_defaults,
         term,
     };
     Some((node, registered))

@@ -2,18 +2,25 @@
 
 use muster_channel::tls::Role;
 use muster_channel::{Holder, Peer};
+use muster_model::cluster::FEATURE_LEVEL_MIN;
 use muster_proto::wire::Hello;
 use muster_proto::wire::to_node::Body as NodeMessage;
 
 use super::answer::{any_controller, refused};
 use crate::context::{ControllerContext, ReplicaContext};
+use crate::node_sessions::TOO_OLD;
 
-/// Checks the certificate and the cluster's name, and gives the connection a lasting place. `hello` must be authentic.
+/// Checks the certificate, the cluster's name and the node's release, and gives the connection a lasting place. `hello`
+/// must be authentic.
 pub(super) fn check_peer(controller: &ControllerContext, peer: &Peer, hello: &Hello) -> Result<(), NodeMessage> {
     let name = hello.registration.as_ref().map_or("", |registration| registration.name.as_str());
     peer.check(Role::Node, Some(name)).map_err(|why| refused(&why.to_string(), false))?;
     if hello.cluster != controller.cluster() {
         return Err(refused("the node belongs to another cluster", true));
+    }
+    // It would ignore the parts of an order that it does not know, such as a confinement.
+    if hello.feature_level < FEATURE_LEVEL_MIN {
+        return Err(refused(TOO_OLD, true));
     }
     if !peer.proved(Holder::Trusted) {
         return Err(refused("this controller has no place for another connection", false));

@@ -61,14 +61,8 @@ async fn run(controller: Arc<ControllerContext>, peer: Peer, mut up: Streaming<F
         return;
     }
     member.heartbeats.frame_received(node);
-    let (number, end) = member.sessions.open(
-        node,
-        registered_node.epoch,
-        heartbeat_ms,
-        config_version,
-        registered_node.feature_level,
-        outbound.clone(),
-    );
+    let (number, end) =
+        member.sessions.open(node, registered_node.epoch, heartbeat_ms, config_version, outbound.clone());
     if let Some(relay) = peer.relay() {
         member.sessions.set_relay(node, number, relay);
     }
@@ -194,6 +188,9 @@ impl Session {
         health::on_heartbeat(&self.controller, &self.registered_node, &heartbeat);
         health::record_gpus(&self.registered_node, heartbeat.gpus.unwrap_or_default()).await;
         heartbeat.reading.into_iter().for_each(|reading| readings::keep(&self.registered_node, reading));
+        if self.has_outdated_defaults() && member.sessions.may_send_away(*node) {
+            return None;
+        }
         let drained = member.local.read(|cluster| cluster.nodes.get(*node).is_some_and(|node| node.row.drain));
         if std::mem::replace(&mut self.drained, drained) != drained {
             self.outbound.send(message(NodeMessage::Drained(drained))).await.ok()?;
@@ -213,6 +210,12 @@ impl Session {
             return Some(());
         }
         self.acknowledge(heartbeat.seq, false).await
+    }
+
+    /// Whether the end of an upgrade has changed the defaults. The node gets the new ones with its next session.
+    fn has_outdated_defaults(&self) -> bool {
+        let RegisteredNode { member, has_slurms_defaults, .. } = &self.registered_node;
+        !has_slurms_defaults && member.local.read(|cluster| cluster.has_slurms_defaults())
     }
 
     fn partly_silent_jobs(&self) -> Vec<u64> {

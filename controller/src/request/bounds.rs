@@ -38,6 +38,10 @@ pub(crate) fn normalize(body: &mut Body) -> Result<(), Refusal> {
             normalize_list(&mut request.users)
         }
         Body::ListHistory(request) => {
+            // The whole history in one answer would take memory without a bound.
+            if request.page.is_none() && request.targets.is_empty() && request.max_rows == 0 {
+                return Err(Refusal::too_old());
+            }
             normalize_targets(&mut request.targets)?;
             normalize_list(&mut request.users)?;
             normalize_list(&mut request.states)?;

@@ -38,10 +38,10 @@ pub(crate) struct Caller {
     pub(crate) token_user: Option<Box<ClientUser>>,
     /// A front end in this process sends at most so many rows of a listing to the caller.
     pub(crate) page_rows: Option<usize>,
-    /// Identifies the request. A repeat has the same key.
+    /// Identifies the request. A repeat has the same key. The proposer adds the end of its validity.
     pub(crate) key: RequestKey,
-    /// After this it must not be carried out. `None`: an older command has set the time in `key`, by its wall clock.
-    pub(crate) valid_until: Option<Instant>,
+    /// After this it must not be carried out.
+    pub(crate) valid_until: Instant,
 }
 
 impl Caller {

@@ -94,7 +94,6 @@ kinds! {
     ListShares(Body::ListShares(_)) = "REQUEST_SHARE_INFO" 2022,
     ReportUsage(Body::ReportUsage(_)) = "MUSTER_REPORT_USAGE" 9033,
     ListPriorities(Body::ListPriorities(_)) = "REQUEST_PRIORITY_FACTORS" 2026,
-    GetSessionToken(Body::GetSessionToken(_)) = "MUSTER_GET_SESSION_TOKEN" 9014,
     SetTrigger(Body::SetTrigger(_)) = "REQUEST_TRIGGER_SET" 2017,
     ClearTriggers(Body::ClearTriggers(_)) = "REQUEST_TRIGGER_CLEAR" 2019,
     ListTriggers(Body::ListTriggers(_)) = "REQUEST_TRIGGER_GET" 2018,

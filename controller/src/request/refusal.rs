@@ -73,6 +73,13 @@ impl Refusal {
         Self::slurm(errno::ESLURM_ACCESS_DENIED)
     }
 
+    /// The request has a form that only programs before the previous release send.
+    pub(crate) fn too_old() -> Self {
+        let why = "this program is too old for the cluster: install the controllers' version of Muster on this host";
+        // With a number of Slurm, commands would print its text in place of this one.
+        Self::with(errno::SLURM_ERROR, why)
+    }
+
     /// Apply rejected the command.
     pub(crate) fn rejected(answer: Answer) -> Self {
         let error = SlurmError::new(answer.error);
@@ -108,8 +115,6 @@ impl From<CredentialError> for Refusal {
     fn from(why: CredentialError) -> Self {
         let error = match &why {
             CredentialError::Unavailable(why) => return Self::unable(why.clone()),
-            // With one of Slurm's error numbers, some old commands print only Slurm's text for it.
-            CredentialError::TooOld => return Self::with(errno::SLURM_ERROR, why.to_string()),
             CredentialError::Expired => errno::ESLURM_AUTH_EXPIRED,
             CredentialError::Replayed
             | CredentialError::Invalid(_)

@@ -12,7 +12,6 @@ use muster_fields::records::PackedJobs;
 use muster_fields::request::Warnings;
 use muster_proto::durable::ReplicaRow;
 use muster_proto::wire::{Signed, Watch, WebToken, reply, request};
-use prost::Message;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
@@ -102,13 +101,9 @@ impl RestCall {
         Box::pin(client.ask(question)).await.map_err(|error| problem_of_call(error, failed))
     }
 
-    /// For a request with `packed`. An older controller may not know that field.
+    /// For a request with `packed`.
     pub(super) async fn ask_for_jobs(&self, body: request::Body, failed: &str) -> Result<PackedJobs, Problem> {
-        let list = match self.ask(body, failed).await? {
-            reply::Body::PackedJobs(list) => list,
-            reply::Body::Jobs(list) => list.encode_to_vec().into(),
-            _ => return Err(unexpected()),
-        };
+        let reply::Body::PackedJobs(list) = self.ask(body, failed).await? else { return Err(unexpected()) };
         PackedJobs::read(list, self.controller.cluster()).map_err(|_| unexpected())
     }
 

@@ -2,7 +2,7 @@
 
 use muster_dialect::errno;
 use muster_fields::Problem;
-use muster_fields::records::{HistoryPages, PageError, RunSink, next_page};
+use muster_fields::records::{HistoryPages, RunSink, next_page};
 use muster_proto::wire::ListHistory;
 use muster_proto::wire::request::Body;
 
@@ -25,19 +25,11 @@ impl RestCall {
                 return Err(Problem::new(errno::SLURMCTLD_COMMUNICATIONS_SEND_ERROR, FAILED, "the client has gone"));
             }
             let page = self.ask_for_jobs(Body::ListHistory(question.clone()), FAILED).await?;
-            next = next_page(&question, &page).map_err(problem)?;
-            pages = self.in_background(move || pages.read(&page).map(|()| pages)).await?.map_err(problem)?;
+            next = next_page(&question, &page).map_err(|_| unexpected())?;
+            let read = self.in_background(move || pages.read(&page).map(|()| pages)).await?;
+            pages = read.map_err(|_| unexpected())?;
             check(&pages)?;
         }
         Ok(pages)
-    }
-}
-
-fn problem(error: PageError) -> Problem {
-    match error {
-        PageError::Damaged => unexpected(),
-        PageError::OlderController => {
-            Problem::new(errno::SLURMCTLD_COMMUNICATIONS_CONNECTION_ERROR, FAILED, error.to_string())
-        }
     }
 }

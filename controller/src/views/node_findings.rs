@@ -13,7 +13,7 @@ use muster_proto::wire::node_finding::Kind;
 
 use super::automation::lease_terms;
 use crate::context::{ControllerContext, ReplicaContext};
-use crate::node_sessions::{heartbeat_ms, is_drained_for_port};
+use crate::node_sessions::{TOO_OLD, heartbeat_ms, is_drained_for_port};
 
 /// A try that has failed at one controller is told for so long after the end of its fence, because another try soon succeeds.
 const FAILED_FENCE_TOLD_MS: u64 = 600_000;
@@ -52,6 +52,15 @@ pub(crate) fn node_findings(controller: &ControllerContext, member: &ReplicaCont
     findings.extend(failed_fences(member));
     findings.retain(|finding| finding.count > 0);
     findings
+}
+
+/// The names of the nodes that this leader refuses for their release.
+pub(crate) fn too_old_nodes(member: &ReplicaContext) -> Vec<String> {
+    let refused = member.heartbeats.refused_for(TOO_OLD);
+    member.local.read(|cluster| {
+        let nodes = refused.iter().filter_map(|node| cluster.nodes.get(*node));
+        nodes.filter(|node| has_daemon(node)).map(|node| node.name().to_owned()).collect()
+    })
 }
 
 fn failed_fences(member: &ReplicaContext) -> Vec<NodeFinding> {

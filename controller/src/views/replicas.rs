@@ -5,7 +5,7 @@ use muster_proto::wire::{Need, ReplicaInfo, ReplicaList};
 use muster_raft_store::{MemberState, Metrics};
 
 use super::automation::add_automation;
-use super::node_findings::node_findings;
+use super::node_findings::{node_findings, too_old_nodes};
 use crate::context::{AdminHosts, ControllerContext, ReplicaContext};
 use crate::request::Caller;
 use crate::services::health::StateStatus;
@@ -22,6 +22,7 @@ pub(crate) fn replicas_for(controller: &ControllerContext, member: &ReplicaConte
     }
     if member.visibility(caller, "nodes").viewer().is_some() {
         list.node_findings.iter_mut().for_each(|finding| finding.nodes.clear());
+        list.too_old_nodes.clear();
     }
     list
 }
@@ -63,6 +64,8 @@ pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) 
         lacks_admin_hosts: AdminHosts::of(controller, member) == AdminHosts::Undecided,
         now_ms: member.now_ms(),
         node_findings: node_findings(controller, member),
+        too_old_nodes: too_old_nodes(member),
+        has_slurms_defaults: Some(local.read(|cluster| cluster.has_slurms_defaults())),
         ..ReplicaList::default()
     };
     local.read(|cluster| add_automation(&mut list, member, cluster));

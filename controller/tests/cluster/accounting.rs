@@ -60,7 +60,12 @@ fn change(change: Change) -> request::Body {
 }
 
 async fn history(uid: u32, controller: &Controller) -> Vec<JobInfo> {
-    match call(&client(uid, controller), request::Body::ListHistory(ListHistory::default())).await {
+    match call(
+        &client(uid, controller),
+        request::Body::ListHistory(ListHistory { max_rows: u32::MAX, ..ListHistory::default() }),
+    )
+    .await
+    {
         reply::Body::Jobs(list) => list.jobs,
         other => panic!("no list: {other:?}"),
     }

@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use muster_channel::{BoxFuture, BoxStream, Listener, Net, Platform};
 use muster_controller::{Controller, Settings, Timers};
-use muster_model::cluster::{Cluster, FEATURE_LEVEL_MAX};
+use muster_model::cluster::Cluster;
 use muster_proto::durable::RegisterNode;
 use muster_proto::wire::knocked::Answer;
 use muster_proto::wire::node_finding::Kind;
-use muster_proto::wire::{Hello, Knocked, ListReplicas, from_node, reply, request, to_node};
+use muster_proto::wire::{Knocked, ListReplicas, from_node, reply, request, to_node};
 use muster_raft_store::MemoryDisk;
 
 use crate::stage::{FakeNode, Host, SLURM, call, client, found, registration, settings, soon, start_on};
@@ -106,13 +106,8 @@ async fn reports_a_port(controller: &Controller) -> bool {
 
 async fn open(controller: &Controller, number: u32) -> FakeNode {
     let node = RegisterNode { address: format!("127.0.0.1:{number}"), ..registration(&format!("n{number}")) };
-    let hello = Hello {
-        registration: Some(node),
-        cluster: "test".into(),
-        feature_level: FEATURE_LEVEL_MAX,
-        ..Hello::default()
-    };
-    FakeNode::open_with(controller.client_address(), SLURM, &format!("node:n{number}"), hello).await.unwrap()
+    let sender = format!("node:n{number}");
+    FakeNode::open_as(controller.client_address(), SLURM, &sender, node).await.unwrap()
 }
 
 fn read<T>(controller: &Controller, look: impl FnOnce(&Cluster) -> T) -> T {

@@ -3,22 +3,22 @@
 use std::time::Duration;
 
 use muster_channel::{Platform, dial, seal};
+use muster_model::cluster::FEATURE_LEVEL_MIN;
 use muster_proto::durable::{ConfigFile, ConfigFiles, UpdateNode};
 use muster_proto::wire::controller_client::ControllerClient;
 use muster_proto::wire::replica_client::ReplicaClient;
 use muster_proto::wire::{
-    Claim, InitCluster, ListJobs, ListNodes, OpenReplica, Ping, RaftFrame, Reconfigure, Reply, Request, Signed, Submit,
-    reply, request, to_node,
+    Claim, Hello, InitCluster, ListJobs, ListNodes, OpenReplica, Ping, RaftFrame, Reconfigure, Reply, Request, Signed,
+    Submit, reply, request, to_node,
 };
 use muster_raft_store::MemoryDisk;
 use prost::Message;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tonic::codegen::{Service, http};
 use tonic::transport::Channel;
 
 use crate::stage::{
-    ALICE, BOB, FakeNode, batch, call, client, conf, credentials, found, jobs, one, refused, registration, soon, start,
-    submit,
+    ALICE, BOB, FakeNode, SLURM, batch, call, client, conf, credentials, found, hello, jobs, one, refused,
+    registration, soon, start, submit,
 };
 
 const TOO_OLD: &str =
@@ -26,13 +26,7 @@ const TOO_OLD: &str =
 
 /// A signed request. The test chooses its id, and can change its claim.
 pub(crate) async fn signed(uid: u32, id: [u8; 16], body: request::Body, claim: impl FnOnce(&mut Claim)) -> Signed {
-    let now = (Platform::real().wall_ms)();
-    let request = Request {
-        request_id: id.to_vec().into(),
-        valid_until_ms: now + 60_000,
-        body: Some(body),
-        ..Request::default()
-    };
+    let request = Request { request_id: id.to_vec().into(), body: Some(body), ..Request::default() };
     let mut sealed = Claim {
         cluster: "test".into(),
         request_id: id.to_vec().into(),
@@ -41,7 +35,8 @@ pub(crate) async fn signed(uid: u32, id: [u8; 16], body: request::Body, claim: i
         ..Claim::default()
     };
     claim(&mut sealed);
-    seal(&credentials(uid), request.encode_to_vec(), sealed).await.unwrap()
+    let signed = seal(&credentials(uid), request.encode_to_vec(), sealed).await.unwrap();
+    Signed { age_ms: Some(0), ..signed }
 }
 
 pub(crate) fn channel(address: &str) -> Channel {
@@ -76,6 +71,7 @@ async fn a_repeated_request_is_carried_out_once_and_answers_the_same() {
         ..Claim::default()
     };
     let other = seal(&credentials(ALICE), other.encode_to_vec(), claim).await.unwrap();
+    let other = Signed { age_ms: Some(0), ..other };
     assert!(failure(send(at, other).await).1.contains("used before, with other content"));
     assert_eq!(jobs(&client(ALICE, &controller)).await.len(), 1);
     controller.stop().await;
@@ -102,30 +98,54 @@ async fn a_credential_bound_to_something_else_is_refused() {
     controller.stop().await;
 }
 
-/// The first release named no controller in its credentials. The error numbers are those with which it prints the message.
 #[tokio::test]
-async fn a_command_of_the_first_release_is_told_that_it_is_too_old() {
+async fn each_form_that_only_older_commands_send_is_refused_as_too_old() {
     let controller = one().await;
-    let old = signed(ALICE, [4; 16], batch("old"), |claim| claim.audience = "controller".into()).await;
-    assert_eq!(failure(send(controller.client_address(), old).await), (u32::MAX, TOO_OLD.to_owned()));
+    let at = controller.client_address();
+    let too_old = (u32::MAX, TOO_OLD.to_owned());
+    let without_age = Signed { age_ms: None, ..signed(ALICE, [4; 16], batch("old"), |_| {}).await };
+    assert_eq!(failure(send(at, without_age).await), too_old);
     assert!(jobs(&client(ALICE, &controller)).await.is_empty());
-    let watch = request::Body::Watch(Default::default());
-    let old = signed(ALICE, [5; 16], watch, |claim| claim.audience = "controller".into()).await;
-    let mut events = soon(ControllerClient::new(channel(controller.client_address())).watch(old)).await.unwrap();
-    let refused = soon(events.get_mut().message()).await.unwrap().unwrap().failure.unwrap();
-    assert_eq!((refused.error, refused.message.as_str()), (1005, TOO_OLD));
+    let without_pages = signed(ALICE, [5; 16], request::Body::ListHistory(Default::default()), |_| {}).await;
+    assert_eq!(failure(send(at, without_pages).await), too_old);
+    assert_eq!(failure(send(at, of_unknown_kind("").await).await), too_old);
+    let (_, why) = failure(send(at, of_unknown_kind("9.1.0").await).await);
+    assert!(why.ends_with("controller a does not know this request of Muster 9.1.0: upgrade it"), "{why}");
+    let ping = Signed { age_ms: None, ..signed(0, [6; 16], request::Body::Ping(Ping {}), |_| {}).await };
+    assert!(matches!(send(at, ping).await.body, Some(reply::Body::Pong(_))), "controllers send no age");
     controller.stop().await;
 }
 
+async fn of_unknown_kind(release: &str) -> Signed {
+    let request = Request { request_id: vec![7; 16].into(), release: release.to_owned(), ..Request::default() };
+    let claim = Claim {
+        cluster: "test".into(),
+        request_id: request.request_id.clone(),
+        audience: "controller:a".into(),
+        ..Claim::default()
+    };
+    seal(&credentials(ALICE), request.encode_to_vec(), claim).await.unwrap()
+}
+
 #[tokio::test]
-async fn a_node_of_the_first_release_is_told_that_it_is_too_old() {
+async fn a_node_of_the_previous_release_registers_and_an_older_one_is_told_to_upgrade() {
     let controller = one().await;
-    let mut node = channel(controller.client_address());
-    soon(std::future::poll_fn(|context| node.poll_ready(context))).await.unwrap();
-    let session = http::Request::post("/muster.wire.Controller/Session").header("content-type", "application/grpc");
-    let session = session.body(tonic::body::Body::empty()).unwrap();
-    let status = tonic::Status::from_header_map(soon(node.call(session)).await.unwrap().headers()).unwrap();
-    assert_eq!((status.code(), status.message()), (tonic::Code::Unimplemented, TOO_OLD));
+    let root = client(0, &controller);
+    let open = async |feature_level| {
+        let hello = Hello { feature_level, ..hello(registration("n1")) };
+        FakeNode::open_with(controller.client_address(), SLURM, "node:n1", hello).await
+    };
+    for level in [0, FEATURE_LEVEL_MIN - 1] {
+        let Err(to_node::Body::Refused(refused)) = open(level).await else { panic!("level {level} has a session") };
+        assert!(refused.r#final && refused.why.starts_with("muster-noded is too old"), "{refused:?}");
+    }
+    let too_old_nodes = async || match call(&root, request::Body::ListReplicas(Default::default())).await {
+        reply::Body::Replicas(list) => list.too_old_nodes,
+        other => panic!("no list of replicas: {other:?}"),
+    };
+    assert_eq!(too_old_nodes().await, ["n1"]);
+    let _node = open(FEATURE_LEVEL_MIN).await.unwrap();
+    soon(async { while !too_old_nodes().await.is_empty() {} }).await;
     controller.stop().await;
 }
 

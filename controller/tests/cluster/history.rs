@@ -23,7 +23,7 @@ async fn finished_jobs_are_listed_by_id_user_account_and_time_after_their_record
     }
     let root = client(0, &controller);
     soon(async { while !jobs(&root).await.is_empty() {} }).await;
-    let query = ListHistory::default;
+    let query = || ListHistory { max_rows: u32::MAX, ..ListHistory::default() };
     let second = vec![JobTarget { job_id: 2, ..JobTarget::default() }];
     for (query, ids) in [
         (query(), &[1, 2, 3][..]),

@@ -71,6 +71,7 @@ impl Listing {
 }
 
 async fn whole(client: &Client, question: ListHistory) -> Vec<Job> {
+    let question = ListHistory { max_rows: u32::MAX, ..question };
     let reply::Body::Jobs(list) = call(client, request::Body::ListHistory(question)).await else { panic!("no list") };
     Job::all(list.jobs, list.now_ms, "test")
 }
@@ -388,10 +389,8 @@ async fn a_long_listing_takes_one_request_of_the_users_budget() {
 }
 
 #[test]
-fn an_older_controller_answers_a_whole_listing_and_continues_none() {
+fn an_answer_without_pages_is_no_listing() {
     let answer = PackedJobs::read(JobList::default().encode_to_vec().into(), "test").unwrap();
-    let mut question = first_page(ListHistory::default());
-    assert_eq!(next_page(&question, &answer), Ok(None));
-    question.page.as_mut().unwrap().is_past_queue = true;
+    let question = first_page(ListHistory::default());
     assert_eq!(next_page(&question, &answer), Err(PageError::OlderController));
 }

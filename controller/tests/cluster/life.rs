@@ -52,7 +52,9 @@ async fn the_exit_status_of_the_script_is_the_jobs() {
     let reply::Body::JobNow(now) = call(&alice, ended(job_id)).await else { panic!("no JobNow") };
     let row = now.job.unwrap().row.unwrap();
     assert_eq!((row.state, row.exit_status), (JobState::Failed.code(), 7 << 8));
-    let reply::Body::Jobs(past) = call(&alice, request::Body::ListHistory(ListHistory::default())).await else {
+    let reply::Body::Jobs(past) =
+        call(&alice, request::Body::ListHistory(ListHistory { max_rows: u32::MAX, ..ListHistory::default() })).await
+    else {
         panic!("no history")
     };
     assert_eq!(past.jobs.len(), 1);

@@ -146,7 +146,8 @@ async fn check(first_site: String, jobs: Vec<(Request, Fate)>, changes: Vec<Vec<
 
 /// What `sacct -D` gets, and what `squeue -t all` gets. REST asks the same. Earlier runs come from the disk.
 async fn listings(root: &Client) -> Vec<JobInfo> {
-    let question = request::Body::ListHistory(ListHistory { duplicates: true, ..ListHistory::default() });
+    let question =
+        request::Body::ListHistory(ListHistory { duplicates: true, max_rows: u32::MAX, ..ListHistory::default() });
     let reply::Body::Jobs(history) = call(root, question).await else { panic!("no history") };
     [history.jobs, jobs(root).await].concat()
 }

@@ -88,8 +88,7 @@ async fn a_leader_of_an_older_release_gets_no_relay() {
 #[tokio::test]
 async fn a_hello_that_was_overtaken_does_not_end_the_newer_session() {
     let leader = one().await;
-    let hello =
-        |number| Hello { registration: Some(registration("n1")), cluster: "test".into(), number, ..Hello::default() };
+    let hello = |number| Hello { number, ..crate::stage::hello(registration("n1")) };
     let mut node = FakeNode::open_with(leader.client_address(), SLURM, "node:n1", hello(2)).await.ok().unwrap();
     let late = FakeNode::open_with(leader.client_address(), SLURM, "node:n1", hello(1)).await.err();
     assert!(matches!(late, Some(to_node::Body::Redirect(_))), "{late:?}");

@@ -209,12 +209,7 @@ async fn the_configuration_is_handed_over_to_nodes_that_do_not_hold_it() {
     let three = Three::start().await;
     let leader = &three.controllers[three.leader().await];
     let open = async |held: Option<StoredConfig>| {
-        let hello = Hello {
-            registration: Some(registration("n1")),
-            cluster: "test".into(),
-            stored_config: held,
-            ..Hello::default()
-        };
+        let hello = Hello { stored_config: held, ..crate::stage::hello(registration("n1")) };
         let node = FakeNode::open_with(leader.client_address(), SLURM, "node:n1", hello).await;
         node.expect("n1 is configured").registered.expect("an open session")
     };
@@ -225,12 +220,14 @@ async fn the_configuration_is_handed_over_to_nodes_that_do_not_hold_it() {
         cluster_id: fencing_token.cluster_id,
         generation: fencing_token.generation,
         version: first.config_version,
+        has_slurms_defaults: true,
     };
     assert_eq!(open(Some(held.clone())).await.config, None);
     let others = [
         StoredConfig { version: held.version + 1, ..held.clone() },
         StoredConfig { version: held.version - 1, ..held.clone() },
         StoredConfig { generation: held.generation + 1, ..held.clone() },
+        StoredConfig { has_slurms_defaults: false, ..held.clone() },
         StoredConfig { cluster_id: vec![9; 16].into(), ..held },
     ];
     for other in others {

@@ -3,10 +3,10 @@
 use muster_channel::ResumeKey;
 use muster_controller::Controller;
 use muster_proto::durable::RegisterNode;
-use muster_proto::wire::{Hello, from_node, to_node};
+use muster_proto::wire::{from_node, to_node};
 use prost::Message;
 
-use crate::stage::{FakeNode, SLURM, one, registration};
+use crate::stage::{FakeNode, SLURM, hello, one, registration};
 
 fn with_key(name: &str, key: &ResumeKey) -> RegisterNode {
     RegisterNode { resume_key: key.public().to_vec().into(), ..registration(name) }
@@ -14,7 +14,7 @@ fn with_key(name: &str, key: &ResumeKey) -> RegisterNode {
 
 /// Whether the leader lets `node` resume. `prove` gets the challenge and the Hello.
 async fn resumes(controller: &Controller, node: RegisterNode, prove: impl FnOnce(&[u8], &[u8]) -> Vec<u8>) -> bool {
-    let hello = Hello { registration: Some(node), cluster: "test".into(), ..Hello::default() }.encode_to_vec();
+    let hello = hello(node).encode_to_vec();
     let mut node = FakeNode::begin(controller.client_address(), from_node::Body::Resume(hello.clone().into())).await;
     let Some(to_node::Body::Challenge(challenge)) = node.next().await else { panic!("no challenge") };
     node.say(from_node::Body::ResumeProof(prove(&challenge, &hello).into())).await;

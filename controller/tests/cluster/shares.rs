@@ -21,12 +21,8 @@ async fn unread(controller: &Controller, uid: u32) -> (Channel, http::Response<B
     let platform = Platform::real();
     let id = platform.random.id().to_vec();
     let asked = ListJobs { max_rows: 1_000_000, ..ListJobs::default() };
-    let request = Request {
-        request_id: id.clone().into(),
-        valid_until_ms: (platform.wall_ms)() + 60_000,
-        body: Some(request::Body::ListJobs(asked)),
-        ..Request::default()
-    };
+    let request =
+        Request { request_id: id.clone().into(), body: Some(request::Body::ListJobs(asked)), ..Request::default() };
     let claim = Claim {
         cluster: "test".into(),
         request_id: id.into(),
@@ -34,7 +30,8 @@ async fn unread(controller: &Controller, uid: u32) -> (Channel, http::Response<B
         sender: "client".into(),
         ..Claim::default()
     };
-    let signed = seal(&credentials(uid), request.encode_to_vec(), claim).await.unwrap().encode_to_vec();
+    let signed = seal(&credentials(uid), request.encode_to_vec(), claim).await.unwrap();
+    let signed = muster_proto::wire::Signed { age_ms: Some(0), ..signed }.encode_to_vec();
     let head = [&[0][..], &u32::try_from(signed.len()).unwrap().to_be_bytes()].concat();
     let request = http::Request::post("http://muster/muster.wire.Controller/Call")
         .header("content-type", "application/grpc")

@@ -222,6 +222,12 @@ pub(crate) fn restarted(job: &JobInfo) -> bool {
     job.row.as_ref().is_some_and(|row| row.restarts == 1)
 }
 
+/// The first message of a node of this release.
+pub(crate) fn hello(node: RegisterNode) -> Hello {
+    let feature_level = muster_model::cluster::FEATURE_LEVEL_MAX;
+    Hello { registration: Some(node), cluster: "test".into(), feature_level, ..Hello::default() }
+}
+
 pub(crate) fn registration(name: &str) -> RegisterNode {
     RegisterNode {
         name: name.into(),
@@ -265,8 +271,7 @@ impl FakeNode {
         sender: &str,
         node: RegisterNode,
     ) -> Result<Self, to_node::Body> {
-        let hello = Hello { registration: Some(node), cluster: "test".into(), ..Hello::default() };
-        Self::open_with(address, uid, sender, hello).await
+        Self::open_with(address, uid, sender, hello(node)).await
     }
 
     pub(crate) async fn open_with(address: &str, uid: u32, sender: &str, hello: Hello) -> Result<Self, to_node::Body> {

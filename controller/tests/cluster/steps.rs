@@ -49,7 +49,9 @@ async fn long_arguments_reach_the_node_whole_and_stay_out_of_listings() {
     assert_eq!((launch.step_nodes, launch.step_tasks), ("n1".to_owned(), "1".to_owned()));
     soon(async {
         loop {
-            let list = call(&alice, request::Body::ListHistory(ListHistory::default())).await;
+            let list =
+                call(&alice, request::Body::ListHistory(ListHistory { max_rows: u32::MAX, ..ListHistory::default() }))
+                    .await;
             let reply::Body::Jobs(list) = list else { panic!("no history") };
             let step = list.jobs[0].steps[0].step.as_ref().unwrap();
             assert!(step.spec.as_ref().unwrap().exec.args.is_empty());

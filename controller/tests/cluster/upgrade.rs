@@ -1,17 +1,13 @@
 //! A cluster with two versions of the program. The newer one supports feature level 2.
 
-use std::io;
-use std::path::PathBuf;
 use std::sync::Arc;
 
-use muster_channel::BoxFuture;
-use muster_controller::{Controller, Interpreter, Processes, ProgramCall, ProgramError, ProgramKind, Programs};
-use muster_model::cluster::Feature;
-use muster_proto::wire::{FinishUpgrade, ListReplicas, Reconfigure, ReplicaList, Submit, reply, request};
+use muster_controller::Controller;
+use muster_proto::wire::{FinishUpgrade, ListReplicas, ReplicaList, Submit, reply, request};
 use muster_raft_store::MemoryDisk;
 
 use crate::stage::{
-    ALICE, batch, call, client, client_of, files, found, jobs, refused, settings, soon, start_with, submit, users,
+    ALICE, batch, call, client, client_of, found, jobs, refused, settings, soon, start_with, submit, users,
 };
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
@@ -21,40 +17,12 @@ const NEW: u32 = 2;
 struct Site {
     disks: Vec<MemoryDisk>,
     running: Vec<Controller>,
-    /// The controller that tries the programs of the site, and so finds a missing one.
-    lacks_programs: Option<usize>,
-}
-
-/// A host whose programs are not tried, so that it seems to have them all.
-struct AllPrograms;
-
-impl Programs for AllPrograms {
-    fn run<'a>(&'a self, call: ProgramCall<'a>) -> BoxFuture<'a, Result<(), ProgramError>> {
-        Processes.run(call)
-    }
-
-    fn matching<'a>(
-        &'a self,
-        kind: ProgramKind,
-        pattern: &'a str,
-    ) -> BoxFuture<'a, Result<Vec<PathBuf>, ProgramError>> {
-        Processes.matching(kind, pattern)
-    }
-
-    fn is_simulated(&self) -> bool {
-        true
-    }
-
-    fn interpreter(&self) -> BoxFuture<'_, io::Result<Box<dyn Interpreter>>> {
-        Processes.interpreter()
-    }
 }
 
 impl Site {
     /// Three replicas of the old version.
     async fn old() -> Self {
-        let mut site =
-            Self { disks: (1..=3).map(MemoryDisk::new).collect(), running: Vec::new(), lacks_programs: None };
+        let mut site = Self { disks: (1..=3).map(MemoryDisk::new).collect(), running: Vec::new() };
         for at in 0..NAMES.len() {
             let controller = site.start(at, OLD).await;
             if at == 0 {
@@ -75,9 +43,6 @@ impl Site {
     async fn start(&self, at: usize, level: u32) -> Controller {
         let mut settings = settings(NAMES[at], &self.disks[at], self.addresses());
         settings.feature_level_max = Some(level);
-        if self.lacks_programs != Some(at) {
-            settings.programs = Arc::new(AllPrograms);
-        }
         start_with(settings).await
     }
 
@@ -202,31 +167,4 @@ async fn a_new_controller_that_is_older_than_the_level_ends_and_says_why() {
     assert!(why.contains("install the version of the other controllers"), "{why}");
     old.stop().await;
     newest.stop().await;
-}
-
-#[tokio::test]
-async fn an_upgrade_is_not_finished_while_a_follower_lacks_a_program_that_would_begin_to_act() {
-    let level = Feature::CompletionFeed.level();
-    let mut site = Site::old().await;
-    let mut files = files();
-    files.files[0].text.push_str("JobCompType=jobcomp/script\nJobCompLoc=/nonexistent/feed\n");
-    let request = Reconfigure { files: Some(files), force: true, ..Reconfigure::default() };
-    call(&client_of(0, site.addresses()), request::Body::Reconfigure(request)).await;
-    site.lacks_programs = Some(2);
-    for at in 0..NAMES.len() {
-        site.restart_as(at, level).await;
-    }
-    soon(async { while site.list().await.replicas.iter().all(|it| it.problems.is_empty()) {} }).await;
-    let (root, finish) = (client_of(0, site.addresses()), || request::Body::FinishUpgrade(FinishUpgrade {}));
-    let cause = "c cannot run a program or script of the site: JobCompLoc: /nonexistent/feed: No such file";
-    soon(async { while !refused(&root, finish()).await.1.contains(cause) {} }).await;
-    assert_eq!(site.list().await.feature_level, OLD);
-
-    site.lacks_programs = None;
-    site.restart_as(2, level).await;
-    soon(async { while client_of(0, site.addresses()).call(finish()).await.is_err() {} }).await;
-    assert_eq!(site.list().await.feature_level, level);
-    for controller in site.running {
-        controller.stop().await;
-    }
 }

@@ -28,7 +28,7 @@ fn questions(uid: u64, job_id: u32) -> Vec<request::Body> {
         Body::ListJobs(ListJobs::default()),
         Body::ListJobs(ListJobs { one_row_a_task: true, targets: targets.clone(), ..ListJobs::default() }),
         Body::ListJobs(ListJobs { brief: true, ..ListJobs::default() }),
-        Body::ListHistory(ListHistory::default()),
+        Body::ListHistory(ListHistory { max_rows: u32::MAX, ..ListHistory::default() }),
         Body::ListHistory(ListHistory { duplicates: true, targets, ..ListHistory::default() }),
         Body::ListSteps(ListSteps::default()),
         Body::WaitJob(WaitJob { sluid: uid, ..WaitJob::default() }),

@@ -43,7 +43,6 @@ mod implied;
 mod include;
 mod job_container;
 mod keys;
-pub mod late_settings;
 mod later;
 mod lexer;
 pub mod logging;

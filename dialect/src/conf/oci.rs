@@ -28,12 +28,6 @@ pub struct OciConf {
     pub runtime_env_exclude: String,
 }
 
-impl OciConf {
-    pub(super) fn has_filters(&self) -> bool {
-        !self.env_exclude.is_empty() || !self.runtime_env_exclude.is_empty()
-    }
-}
-
 const fn key(name: &'static str, kind: Kind, support: Support) -> Key {
     Key { name, kind, default: "", support }
 }

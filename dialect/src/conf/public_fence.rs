@@ -39,7 +39,7 @@ impl<'a> FenceFile<'a> {
         if !has_agents && !mentions_parameters && self.includes.is_empty() {
             return None;
         }
-        // Older releases accept only `name=value`.
+        // 0.6.0 accepts only `name=value`.
         let hidden = format!("hidden={HIDDEN_PASSWORD}");
         let public = |pair: &Pair| {
             let is_secret = pair.key.eq_ignore_ascii_case(PARAMETERS) && !pair.value.trim().is_empty();

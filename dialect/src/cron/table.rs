@@ -53,7 +53,7 @@ pub fn entries(text: &str) -> Result<Vec<Entry>, LineError> {
             let (schedule, command) = split(line).ok_or_else(|| bad("invalid time, or no command"))?;
             let command = expand(command, &variables).ok_or_else(|| bad("the command is too long"))?;
             let (lines, options) = (first.take().unwrap_or(number)..=number, std::mem::take(&mut options));
-            // It is stored, and an older leader knows `@daily` only in lower case.
+            // `@daily` is stored in lower case.
             let schedule = if schedule.starts_with('@') { schedule.to_ascii_lowercase() } else { schedule.to_owned() };
             all.push(Entry { lines, options, schedule, command });
         }

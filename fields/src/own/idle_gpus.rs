@@ -9,8 +9,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 const UNHEARD: &str = "The leader has no recent heartbeat from there.";
-const UNMEASURED: &str = "There is no recent sample. The job may be new, samples may be off, muster-noded may be \
-                          older, or the GPUs may not report their load.";
+const UNMEASURED: &str = "There is no recent sample. The job may be new, samples may be off, or the \
+                          GPUs may not report their load.";
 
 /// The GPUs that jobs have for themselves, by their last samples. Each is idle, busy or unknown.
 #[derive(Serialize, JsonSchema)]

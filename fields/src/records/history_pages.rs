@@ -27,7 +27,7 @@ pub trait RunSink {
 pub enum PageError {
     #[error("a page of the listing cannot be decoded")]
     Damaged,
-    #[error("a controller of an older version has taken over, and cannot continue the listing. Ask again")]
+    #[error("the controller is too old for this program: upgrade the controllers first")]
     OlderController,
 }
 
@@ -56,13 +56,8 @@ pub fn first_page(question: ListHistory) -> ListHistory {
 
 /// The request for the page after `answer`. `None`: the listing is complete.
 pub fn next_page(asked: &ListHistory, answer: &PackedJobs) -> Result<Option<ListHistory>, PageError> {
-    let has_begun = asked.page.as_ref().is_some_and(|page| page.after_sluid != 0 || page.is_past_queue);
-    match &answer.page_end {
-        Some(end) => Ok(end.next.clone().map(|next| ListHistory { page: Some(next), ..asked.clone() })),
-        None if has_begun => Err(PageError::OlderController),
-        // An older controller has sent all runs at once.
-        None => Ok(None),
-    }
+    let end = answer.page_end.as_ref().ok_or(PageError::OlderController)?;
+    Ok(end.next.clone().map(|next| ListHistory { page: Some(next), ..asked.clone() }))
 }
 
 impl<S: RunSink> HistoryPages<S> {

@@ -53,7 +53,7 @@ fn is_replaced(path: &Path) -> bool {
     identity(path) != identity(Path::new("/proc/self/exe"))
 }
 
-/// The version in `slurm 26.05.0 (muster-noded 0.1.0)`.
+/// The version in `slurm 26.05.0 (muster-noded 0.7.0)`.
 async fn version_of(program: &Path) -> Result<String, String> {
     let mut command = Command::new(program);
     command.arg("--version").stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());

@@ -1,4 +1,4 @@
-//! The defaults of a cluster that was founded with Slurm's. An upgraded cluster keeps those of its first release.
+//! Slurm's defaults for the tracking of processes and for suspension. Every cluster has them from feature level 15.
 //!
 //! May wait: it runs before the session begins, or in the lane of the configuration.
 

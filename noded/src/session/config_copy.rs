@@ -66,7 +66,7 @@ impl ConfigCopy {
     }
 }
 
-/// A copy with secrets, which a leader of an older release has sent, counts as none. So the next leader replaces it.
+/// A copy with secrets, which a leader of 0.6.0 has sent, counts as none. So the next leader replaces it.
 fn version_of(copy: &Registered) -> Option<StoredConfig> {
     let files = copy.config.as_ref()?.texts();
     if public_files(&files) != files {
@@ -74,7 +74,8 @@ fn version_of(copy: &Registered) -> Option<StoredConfig> {
     }
     let fencing_token = copy.fencing_token.as_ref()?;
     let (cluster_id, generation) = (fencing_token.cluster_id.clone(), fencing_token.generation);
-    Some(StoredConfig { cluster_id, generation, version: copy.config_version })
+    let has_slurms_defaults = copy.has_slurms_defaults;
+    Some(StoredConfig { cluster_id, generation, version: copy.config_version, has_slurms_defaults })
 }
 
 #[cfg(test)]
@@ -95,7 +96,7 @@ mod tests {
     }
 
     fn prepared(version: u64) -> Option<StoredConfig> {
-        Some(StoredConfig { cluster_id: vec![7; 16].into(), generation: 2, version })
+        Some(StoredConfig { cluster_id: vec![7; 16].into(), generation: 2, version, has_slurms_defaults: false })
     }
 
     #[test]

@@ -6,7 +6,6 @@ use futures::future::OptionFuture;
 use muster_channel::Route;
 use muster_channel::outside::Lane;
 use muster_dialect::timing::{HEARTBEAT_MS_MAX, SILENT_BEATS_MAX};
-use muster_proto::wire::knocked::Answer;
 use muster_proto::wire::{
     FencingToken, FromNode, Knock, Knocked, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
 };
@@ -237,15 +236,10 @@ impl LeaderSession {
     /// Tries the host of another node, and tells the leader whether it answers.
     fn knock(&self, knock: &Knock) {
         let (node, within) = (knock.node, Duration::from_millis(knock.within_ms.into()));
-        let knows_refused = knock.knows_refused;
         let knocking = self.introduction.platform.net.knock(&knock.address, within);
         let mut to_leader = self.to_leader.subscribe();
         muster_channel::spawn(async move {
-            let answer = match knocking.await {
-                Answer::Refused if !knows_refused => Answer::Answered,
-                answer => answer,
-            };
-            let knocked = Knocked { node, answer: answer.into() };
+            let knocked = Knocked { node, answer: knocking.await.into() };
             let is_open = |up: &Option<mpsc::WeakSender<FromNode>>| up.as_ref().is_some_and(|up| up.strong_count() > 0);
             let up = timeout_at(Instant::now() + within, to_leader.wait_for(is_open)).await.ok()?.ok()?.clone()?;
             up.upgrade()?.try_send(FromNode { body: Some(from_node::Body::Knocked(knocked)) }).ok()

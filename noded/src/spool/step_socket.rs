@@ -51,7 +51,7 @@ pub(crate) async fn measure(dir: &Path) -> io::Result<Vec<Measure>> {
     Ok(timeout(ANSWER_MAX, ask_pids(dir, to_step::Body::Measure(true))).await??.measures)
 }
 
-/// What the tasks use now. A supervisor of an older version does not say.
+/// What the tasks use now.
 pub(crate) async fn load(dir: &Path) -> io::Result<Option<crate::step_protocol::messages::StepLoad>> {
     Ok(timeout(ANSWER_MAX, ask_pids(dir, to_step::Body::Measure(true))).await??.load)
 }

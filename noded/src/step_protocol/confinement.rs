@@ -25,7 +25,7 @@ pub struct Confinement {
     /// `muster_apparmor_profile`.
     #[prost(string, optional, tag = "910")]
     pub apparmor_profile: Option<String>,
-    /// `TmpFS`. Daemons before 0.4.0 leave it empty.
+    /// `TmpFS`.
     #[prost(string, tag = "930")]
     pub tmp_fs: String,
     /// `UsePAM`.
@@ -61,7 +61,7 @@ pub struct Confinement {
     /// This is a batch or an interactive step, and `LaunchParameters` lets it set the frequency.
     #[prost(bool, tag = "14052")]
     pub script_sets_frequency: bool,
-    /// Daemons before 0.4.0 leave it out.
+    /// From mpi.conf.
     #[prost(message, optional, tag = "14500")]
     pub pmix: Option<PmixSettings>,
     /// `contain_spank`.

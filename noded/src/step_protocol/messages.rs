@@ -273,10 +273,10 @@ pub mod from_step {
         /// The answer to `Adopt`: why it is refused; empty: it is done.
         #[prost(string, tag = "460")]
         Adopted(String),
-        /// The answer to `AskQuiet`.
+        /// A supervisor of 0.6.0 sends this in place of `Quiet`, if its two times are equal.
         #[prost(uint64, tag = "11000")]
         QuietMs(u64),
-        /// The answer to `AskQuiet` instead, if the newest signs of life are unclear.
+        /// The answer to `AskQuiet`.
         #[prost(message, tag = "12600")]
         Quiet(super::Quiet),
     }

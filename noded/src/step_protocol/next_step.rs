@@ -5,7 +5,7 @@
 //! guard ◄── a command line of that length, and the three standard streams ──┘
 //! ```
 //!
-//! The guard ends when the daemon closes the socket. A guard of an older version never says that it is idle.
+//! The guard ends when the daemon closes the socket.
 
 use std::io::{self, IoSlice, IoSliceMut};
 use std::mem::MaybeUninit;

@@ -70,13 +70,7 @@ async fn serve(state: Rc<StepState>, stream: UnixStream, number: u64) {
             let _ = write_frame(&mut writer, &FromStep { body }).await;
         }
         Some(to_step::Body::AskQuiet(_)) => {
-            let quiet = state.progress.quiet_time(&state);
-            // An older daemon knows only the first form, and takes the second for no answer.
-            let body = if quiet.since_activity_ms == quiet.since_progress_ms {
-                Some(from_step::Body::QuietMs(quiet.since_activity_ms))
-            } else {
-                Some(from_step::Body::Quiet(quiet))
-            };
+            let body = Some(from_step::Body::Quiet(state.progress.quiet_time(&state)));
             let _ = write_frame(&mut writer, &FromStep { body }).await;
         }
         Some(to_step::Body::AwaitSrun(_)) => state.await_srun(),

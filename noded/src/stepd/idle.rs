@@ -19,7 +19,7 @@ const IDLE_NAME: &CStr = c"muster-guard";
 pub(super) struct StepSource(OwnedFd);
 
 impl StepSource {
-    /// To be called once, before any file is opened. `None` if the node daemon is of an older version.
+    /// To be called once, before any file is opened. `None` if no node daemon has started this process.
     pub(super) fn inherit() -> Option<Self> {
         std::env::var_os(next_step::VARIABLE)?;
         // SAFETY: the daemon that sets the variable passes this descriptor, and nothing else here owns it.

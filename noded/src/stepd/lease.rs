@@ -6,7 +6,7 @@
 //!              └─► SPOOL/lease, read by a thread of the guard if the page is not renewed
 //! ```
 //!
-//! A node daemon of an older version writes only the file. A read that fails or hangs never extends the lease.
+//! The file serves where the daemon cannot reach the page. A read that fails or hangs never extends the lease.
 
 use std::fs::File;
 use std::io;

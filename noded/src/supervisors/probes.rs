@@ -34,7 +34,7 @@ impl Probes {
         (seconds != 0).then(|| Duration::from_secs(seconds.into()))
     }
 
-    /// `None`: the supervisor has not answered, or is of an older version.
+    /// `None`: the supervisor has not answered.
     pub(crate) async fn task_load(&self, step: StepKey) -> Option<TaskLoad> {
         let dir = self.context.directory(step);
         // May wait: it runs on the spool's thread.

@@ -159,7 +159,7 @@ async fn renewals_need_no_file_also_after_a_restart() {
     assert_eq!(until_exit(&place).await, (9, true, String::new()));
 }
 
-/// As a daemon of the previous version renews it.
+/// As a daemon renews it that cannot reach the shared page.
 #[tokio::test]
 async fn a_renewal_in_the_file_alone_counts() {
     let place = Place::new();

@@ -19,7 +19,7 @@ async fn a_node_names_its_copy_of_the_configuration_also_after_a_restart() {
     leader.inventories.recv().await.unwrap();
     let fencing_token = fencing_token(1);
     let (cluster_id, generation) = (fencing_token.cluster_id, fencing_token.generation);
-    let prepared = Some(StoredConfig { cluster_id, generation, version: CONFIG_VERSION });
+    let prepared = Some(StoredConfig { cluster_id, generation, version: CONFIG_VERSION, has_slurms_defaults: false });
     node.stop().await;
     let node = place.start(&leader).await;
     assert_eq!(hello(&mut leader).await.stored_config, prepared);

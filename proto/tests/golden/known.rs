@@ -91,7 +91,7 @@ known! {
         ChangeReplica Claim ConfigText ConfigVersionInfo ConfigVersionList ConfigVersions Done DurationStat
         CorrectTime CredentialNeeded
         EndAttempt EndStep Failure FenceList FencePlan FencePlanStep FinishUpgrade Forget FromNode FromTasks
-        GetSessionToken HealthReport Heartbeat HeartbeatAck StoredConfig Hello PrepareAttempt InitCluster Input Inventory JobInfo JobList
+        HealthReport Heartbeat HeartbeatAck StoredConfig Hello PrepareAttempt InitCluster Input Inventory JobInfo JobList
         HistoryPage HistoryPageEnd LaterRun NumberRange RunConditions
         JobNodes JobNow JoinCluster Joined KeyValue LaunchStep ListFences ListHistory ListJobs ListNodes
         ListPartitions ListPids ListReplicas ListSteps MakeStep NodeAddresses NodeDetail NodeInfo

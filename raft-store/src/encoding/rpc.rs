@@ -127,7 +127,7 @@ pub(crate) struct StatusReply {
     /// The longest of its recent disk writes.
     #[prost(uint64, tag = "4")]
     pub(crate) slowest_write_ms: u64,
-    /// Whether it receives or installs a copy of the state. Older releases do not tell.
+    /// Whether it receives or installs a copy of the state.
     #[prost(bool, optional, tag = "5")]
     pub(crate) is_receiving: Option<bool>,
 }

@@ -48,7 +48,7 @@ async fn fill(
     mut chunks: BoxStream<'_, Bytes>,
 ) -> Result<AppliedRecord, String> {
     while !loader.take(&next_chunk(&mut chunks).await?, &mut |part| rows.fill(part))? {
-        // The size in the header is an estimate, older senders give none, and other programs may use the disk too.
+        // The size in the header is an estimate, and other programs may use the disk too.
         if check_room(store, 0).is_err() {
             // Rows in memory count with more than they take on the disk.
             rows.persist().map_err(|error| error.to_string())?;

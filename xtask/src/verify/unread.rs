@@ -16,7 +16,10 @@ use super::tokens::{Token, is_name, product_tokens};
 const READERS: [&str; 8] =
     ["proto/src", "channel/src", "model/src", "raft-store/src", "controller/src", "noded/src", "fields/src", "cli/src"];
 
-/// One line for each unread field, and for each exception that is not needed any more.
+/// Only the programs of the previous release read these fields.
+const READ_BY_PREVIOUS_RELEASE: [&str; 1] = ["Knock.knows_refused"];
+
+/// One line for each unread field.
 pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
     let mut reads = Reads::default();
     for source in READERS {
@@ -28,8 +31,9 @@ pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
     for file in files(&root.join("proto"), "proto")? {
         contracts.push(std::fs::read_to_string(file)?);
     }
-    let unread = unread(&contracts, &reads).into_iter();
-    Ok(unread.map(|field| format!("proto: nothing reads {field}: remove it, or let it act")).collect())
+    let mut unread = unread(&contracts, &reads);
+    unread.retain(|field| !READ_BY_PREVIOUS_RELEASE.contains(&field.as_str()));
+    Ok(unread.iter().map(|field| format!("proto: nothing reads {field}: remove it, or let it act")).collect())
 }
 
 /// The names that product code reads.

@@ -69,7 +69,7 @@ fn status(arguments: &Arguments<'_>) -> u8 {
             }
         };
         match list.automation.as_deref() {
-            None => told("this needs feature level 12: run \"muster upgrade status\""),
+            None => told(super::UNEXPECTED_ANSWER),
             Some(row) if arguments.json() => print(&format!("{:#}\n", serde_json::json!(Automation::of(row)))),
             Some(row) => print(&as_text(row, list.now_ms)),
         }

@@ -1,6 +1,5 @@
 //! `muster waste --now`: the GPUs that are allocated and idle at this moment.
 
-use muster_dialect::errno;
 use muster_dialect::time::long;
 use muster_fields::own::IdleGpus;
 use muster_proto::wire::ListIdleGpus;
@@ -18,9 +17,6 @@ pub(super) fn run(arguments: &Arguments<'_>, accounts: Vec<String>) -> u8 {
     clusters::for_each(arguments, None, async |reach| match reach.client.idle_gpus(question.clone()).await {
         Ok(idle) if arguments.json() => print(&clusters::document(json!(idle), reach)),
         Ok(idle) => print(&as_text(idle)),
-        Err(refusal) if refusal.error == errno::SLURM_UNEXPECTED_MSG_ERROR => {
-            told("it is unknown which GPUs are idle: a controller is older than this command")
-        }
         Err(refusal) => refusal.report(REPORTER, &refusal.text),
     })
 }

@@ -4,7 +4,7 @@ use muster_dialect::errno;
 use muster_proto::wire::{CreateWebToken, reply, request};
 
 use super::command_line::Subcommand;
-use super::{REPORTER, print, told, with_site};
+use super::{REPORTER, UNEXPECTED_ANSWER, print, told, with_site};
 use crate::connect::{Refusal, block_on};
 
 const NO_KEY: &str =
@@ -18,8 +18,8 @@ pub(super) const SUBCOMMANDS: &[Subcommand] =
 fn link() -> u8 {
     let asked = request::Body::CreateWebToken(CreateWebToken { for_login: true, ..CreateWebToken::default() });
     with_site(|_, reach| match block_on(reach.client.call(asked)) {
-        Ok(reply::Body::Done(done)) if done.message.contains("#login=") => print(&format!("{}\n", done.message)),
-        Ok(_) => told("the controller that answered is older, and has no web page"),
+        Ok(reply::Body::Done(done)) => print(&format!("{}\n", done.message)),
+        Ok(_) => told(UNEXPECTED_ANSWER),
         Err(muster_channel::CallError::Refused(it)) if it.error == errno::ESLURM_PLUGIN_NOT_LOADED.code => told(NO_KEY),
         Err(error) => {
             let refusal = Refusal::of(&error, "the link");

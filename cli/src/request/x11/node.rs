@@ -84,7 +84,6 @@ impl NodeDisplay {
         match answer.await.map_err(|_| "no answer")?.map_err(|status| status.message().to_owned())? {
             (Some(from_tasks::Body::Notice(_)), from_node) => Ok(Stream { to_node, from_node }),
             (Some(from_tasks::Body::Failure(failure)), _) => Err(failure.message),
-            (Some(from_tasks::Body::Attached(_)), _) => Err("its muster-noded is too old".into()),
             _ => Err("the job's extern step has ended".into()),
         }
     }

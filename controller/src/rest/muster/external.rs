@@ -60,9 +60,7 @@ pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
     let packed = call.ask_for_jobs(Body::ListJobs(question), "Unable to query jobs").await?;
     let read = call.in_background(move || {
         let mut failure = None;
-        // An older controller lists all jobs.
-        let all = packed.jobs(&mut failure).filter(|job| job.spec.awaits_release);
-        let mut jobs: Vec<ExternalJob> = all.map(|job| ExternalJob::of(&job)).collect();
+        let mut jobs: Vec<ExternalJob> = packed.jobs(&mut failure).map(|job| ExternalJob::of(&job)).collect();
         jobs.sort_by(|one, other| one.sluid.cmp(&other.sluid));
         failure.map_or(Ok(ExternalJobs { jobs }), |_| Err(unexpected()))
     });

@@ -70,14 +70,10 @@ pub(super) async fn output(call: &mut RestCall) -> Result<Answer, Problem> {
     if search.len() > SEARCH_BYTES_MAX {
         return Err(wrong("search", format!("Expected at most {SEARCH_BYTES_MAX} bytes")));
     }
-    let is_search = !search.is_empty();
     let file = output_file(call).await?;
     let path = file.path.clone();
     let request = ReadFilePart { path: path.clone(), offset, length, search, ..Default::default() };
-    let (node, mut part) = read(call, &file.run, request).await?;
-    if is_search && part.error.is_empty() && part.searched_to.is_none() {
-        "this node can search only after its upgrade".clone_into(&mut part.error);
-    }
+    let (node, part) = read(call, &file.run, request).await?;
     let has_remark = call.flag("remark")? && part.modified_ms != 0;
     let remark = if has_remark { remark(call, file, part.modified_ms).await? } else { None };
     let (text, range) = if call.flag("base64")? {

@@ -20,5 +20,4 @@ pub(crate) use checks::HealthChecks;
 pub(crate) use site::{SiteChecks, Situation};
 pub(crate) use state_check::{READ_ONLY_COPY, StateStatus};
 pub(crate) use status::{Health, describe, reasons, severity, worst};
-pub(crate) use trial::try_feed_file;
 pub(crate) use troubles::Witness;

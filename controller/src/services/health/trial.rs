@@ -8,9 +8,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use muster_channel::outside::{
-    Fault, Finding, Lane, TRIAL_PAUSE, Thing, check_by_writing, check_writable, nearest_folder,
-};
+use muster_channel::outside::{Fault, Finding, TRIAL_PAUSE, Thing, check_by_writing, check_writable, nearest_folder};
 use muster_dialect::conf::extensions::{self, ExtensionFile};
 use muster_dialect::conf::{Config, Feed};
 use muster_model::config::InForce;
@@ -79,12 +77,6 @@ pub(super) fn files(config: &Config) -> Vec<Thing> {
         things.push(Thing::at("ArchiveDir", &config.retention.directory, check_by_writing));
     }
     things
-}
-
-/// Tries the file of `jobcomp/filetxt` now.
-pub(crate) async fn try_feed_file(path: String) -> io::Result<()> {
-    static FEED_FILE: Lane = Lane::new("JobCompLoc", 1);
-    FEED_FILE.io(path.clone(), TRIAL_MAX, move || check_feed_file(Path::new(&path))).await
 }
 
 fn script_files(config: &Config) -> impl Iterator<Item = &ExtensionFile> {

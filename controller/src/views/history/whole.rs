@@ -1,4 +1,4 @@
-//! All pages in one answer: for questions about one job, and for the commands before 0.6.0, which know no pages.
+//! All pages in one answer: for questions about named jobs, or for a limited number of rows.
 //!
 //! The rows stay encoded in their pages until they are sorted, and each page counts in the memory of answers.
 

@@ -1,7 +1,7 @@
 //! The words of `SlurmctldParameters` and the other lists of options, with their types.
 //!
-//! Each word that acts has a row. A wrong value never makes a stored version invalid, because an older leader may have
-//! accepted it: it is a warning, and the default counts. For Muster's own words, a new version with such a value is refused.
+//! Each word that acts has a row. A wrong value never makes a stored version invalid:
+//! it is a warning, and the default counts. For Muster's own words, a new version with such a value is refused.
 
 mod check;
 mod rows;
@@ -26,15 +26,6 @@ pub struct Word {
     pub help: &'static str,
     /// What a wrong value leads to. `None`: the files have an error.
     pub if_wrong: Option<&'static str>,
-    /// `None`: no release has accepted the word and ignored it.
-    pub(super) late: Option<Late>,
-}
-
-/// When a word begins to act in an upgrade. The fields are those of [`LateSetting`](super::late_settings::LateSetting).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Late {
-    pub(super) level: u32,
-    pub(super) acts_at_once: bool,
 }
 
 impl Word {

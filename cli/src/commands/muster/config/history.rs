@@ -52,7 +52,7 @@ pub(super) async fn list(reach: &Reach, json: bool) -> Result<u8, Refusal> {
     Ok(print(&if json { as_json(&versions) } else { as_table(&versions) }))
 }
 
-/// The older form of [`list`]. Scripts read its columns.
+/// As [`list`], with hashes in place of names and reasons. Scripts read its columns.
 pub(super) async fn list_hashes(reach: &Reach, json: bool) -> Result<u8, Refusal> {
     let versions = versions(reach).await?;
     Ok(print(&if json { as_json(&versions) } else { as_hash_table(&versions) }))

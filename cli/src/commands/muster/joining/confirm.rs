@@ -73,7 +73,7 @@ struct Progress {
 }
 
 impl Progress {
-    /// `position` 0: the controller does not advance, or the leader is too old to tell.
+    /// `position` 0: the controller does not advance.
     fn note(&mut self, position: u64, now: Instant) {
         if position != 0 && position != self.position {
             *self = Self { position, since: now };

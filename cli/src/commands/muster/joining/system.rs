@@ -178,7 +178,7 @@ pub(super) fn output_of(mut command: Command, line: String, limit: Duration) -> 
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// The guide of 0.4.0 has renamed Slurm's file on a node that moved.
+/// Slurm's file, if it was renamed by hand when the node moved.
 pub(super) fn renamed_conf() -> Option<PathBuf> {
     Some(PathBuf::from(format!("{SITE_CONF}.old"))).filter(|path| path.exists() && !Path::new(SITE_CONF).exists())
 }

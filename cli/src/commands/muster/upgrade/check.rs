@@ -1,17 +1,16 @@
 //! `muster upgrade check`: whether a controller may be restarted now, which versions run, and what to do next.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::hostlist;
 use muster_fields::own::{Status, tell_problems};
+use muster_proto::durable::NodeRow;
 use muster_proto::wire::{ReplicaInfo, ReplicaList};
 use serde_json::json;
 
 use super::super::replicas;
 use super::super::table::aligned;
 use super::super::{print, told};
-use super::access;
-use super::changes::Changes;
 use super::defaults::ChangedDefaults;
 use super::survey::{NodeProgram, Survey, ordered};
 use crate::connect::{Reach, Site};
@@ -20,8 +19,10 @@ use crate::connect::{Reach, Site};
 const UPGRADE_LAG_MAX: u64 = 1_000;
 /// A follower that was silent for longer than this may be down, ms. The leader hears it several times a second.
 const UPGRADE_SILENCE_MS_MAX: u64 = 2_000;
-/// The newest feature level that release 0.3.0 supports.
-const LEVEL_OF_0_3: u32 = 11;
+/// The oldest release that runs beside this one, and its feature level.
+const PREVIOUS_RELEASE: &str = "0.6.0";
+const PREVIOUS_LEVEL: u32 = 14;
+const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Exits with 1 if it is not safe to continue.
 pub(super) async fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
@@ -30,30 +31,21 @@ pub(super) async fn run(site: &Site, reach: &Reach, json: bool) -> u8 {
         Err(why) => return told(&format!("not safe to upgrade: {why}. See \"muster status\"")),
     };
     align_with_status(site, reach, &mut survey.replicas).await;
-    let changes = match Changes::from_level(reach, survey.replicas.feature_level).await {
-        Ok(changes) => changes,
-        Err(refusal) => return told(&format!("not safe to upgrade: {}. See \"muster status\"", refusal.text)),
-    };
-    let losses = match access::losses(reach, survey.replicas.feature_level).await {
-        Ok(losses) => losses,
-        Err(refusal) => vec![format!("It is not known who loses access: {}", refusal.text)],
-    };
-    let defaults = match ChangedDefaults::of_cluster(reach, &survey.replicas).await {
-        Ok(defaults) => defaults,
-        Err(refusal) => return told(&format!("not safe to upgrade: {}. See \"muster status\"", refusal.text)),
-    };
-    let obstacles = [obstacles(&survey), changes.failures, defaults.obstacles].concat();
-    let findings = Findings { changes: changes.lines, losses, defaults: defaults.effects, obstacles };
+    let mut findings = Findings { defaults: Vec::new(), obstacles: obstacles(&survey) };
+    if survey.replicas.feature_level >= PREVIOUS_LEVEL {
+        let defaults = match ChangedDefaults::of_cluster(reach, &survey.replicas).await {
+            Ok(defaults) => defaults,
+            Err(refusal) => return told(&format!("not safe to upgrade: {}. See \"muster status\"", refusal.text)),
+        };
+        findings.defaults = defaults.effects;
+        findings.obstacles.extend(defaults.obstacles);
+    }
     let write = if json { as_json } else { as_text };
     print(&write(&survey, &findings)) | u8::from(!findings.obstacles.is_empty())
 }
 
 /// The sentences that follow the table of hosts.
 struct Findings {
-    /// The settings that begin to act.
-    changes: Vec<String>,
-    /// Who loses access or a right.
-    losses: Vec<String>,
     /// What the changed defaults stop.
     defaults: Vec<String>,
     obstacles: Vec<String>,
@@ -75,25 +67,34 @@ async fn align_with_status(site: &Site, reach: &Reach, list: &mut ReplicaList) {
 fn obstacles(survey: &Survey) -> Vec<String> {
     let controllers = survey.replicas.replicas.iter().filter_map(|it| obstacle(it, &survey.replicas));
     let nodes = survey.nodes.iter().filter_map(NodeProgram::obstacle);
-    controllers.chain(nodes).chain(unfinished_upgrade(&survey.replicas)).collect()
+    controllers.chain(nodes).chain(too_old(survey)).collect()
 }
 
-/// Below its own feature level, 0.3.0 computes other rows for some commands than all other releases do. So it must not
-/// run beside this version until that level is in force. Returns what the site has to do first.
-fn unfinished_upgrade(list: &ReplicaList) -> Option<String> {
-    let affected = list.replicas.iter().filter(|it| it.feature_level == LEVEL_OF_0_3);
-    let names: Vec<&str> = affected.map(|it| it.name.as_str()).collect();
-    if names.is_empty() || list.feature_level >= LEVEL_OF_0_3 {
-        return None;
+/// What is too old to run beside this release, and what to do about it. The nodes come first, as in an upgrade.
+fn too_old(survey: &Survey) -> Vec<String> {
+    let mut obstacles = Vec::new();
+    let registered = survey.nodes.iter().map(|node| &node.row).filter(|row| is_too_old(row)).map(|row| &row.name);
+    let names = BTreeSet::from_iter(registered.chain(&survey.replicas.too_old_nodes).map(String::as_str));
+    if !names.is_empty() {
+        let names = hostlist::fold_sorted(&Vec::from_iter(names));
+        obstacles.push(format!(
+            "muster-noded on {names} is older than {PREVIOUS_RELEASE}, and {VERSION} refuses it: install at least \
+             {PREVIOUS_RELEASE} there, and restart it"
+        ));
     }
-    let names = hostlist::fold_sorted(&names);
-    let step = if list.replicas.iter().all(|it| it.feature_level >= LEVEL_OF_0_3) {
-        "first bring all hosts to 0.3.0 at least, and run \"muster upgrade finish\"".to_owned()
-    } else {
-        format!("first install {} on {names}, one at a time", env!("CARGO_PKG_VERSION"))
-    };
-    let level = list.feature_level;
-    Some(format!("0.3.0 runs on {names} at feature level {level}, where it can disagree with other versions: {step}"))
+    let level = survey.replicas.feature_level;
+    if level < PREVIOUS_LEVEL {
+        obstacles.push(format!(
+            "the cluster has feature level {level}, and {VERSION} needs {PREVIOUS_LEVEL}: first bring all hosts to \
+             {PREVIOUS_RELEASE}, and run its \"muster upgrade finish\""
+        ));
+    }
+    obstacles
+}
+
+/// By the version with which it has last registered.
+fn is_too_old(row: &NodeRow) -> bool {
+    !row.version.is_empty() && ordered(&row.version) < ordered(PREVIOUS_RELEASE)
 }
 
 /// Why this controller could not stand in for another one.
@@ -115,7 +116,7 @@ fn obstacle(it: &ReplicaInfo, list: &ReplicaList) -> Option<String> {
 /// The next step of the upgrade.
 fn next(survey: &Survey) -> String {
     let list = &survey.replicas;
-    if let Some(step) = unfinished_upgrade(list) {
+    if let Some(step) = too_old(survey).into_iter().next() {
         return step;
     }
     let versions = list.replicas.iter().map(|it| it.version.as_str());
@@ -167,24 +168,25 @@ fn notes(survey: &Survey) -> Vec<String> {
         notes.push("With fewer than three controllers, commands wait while one restarts. Jobs continue.".to_owned());
     }
     if !survey.absent.is_empty() {
-        notes.push(format!("Not asked, because they do not respond: {}.", hostlist::fold_sorted(&survey.absent)));
+        notes.push(format!(
+            "Not asked, because they do not respond: {}.",
+            hostlist::fold_sorted(&survey.absent_names())
+        ));
+    }
+    let old: Vec<&str> = survey.absent.iter().filter(|row| is_too_old(row)).map(|row| row.name.as_str()).collect();
+    if !old.is_empty() {
+        let names = hostlist::fold_sorted(&old);
+        notes
+            .push(format!("These last ran an older release, and need at least {PREVIOUS_RELEASE} to return: {names}."));
     }
     notes
 }
 
 fn as_text(survey: &Survey, findings: &Findings) -> String {
-    let Findings { changes, losses, defaults, obstacles } = findings;
+    let Findings { defaults, obstacles } = findings;
     let mut rows = vec![["NAME", "ROLE", "RUNS", "INSTALLED"].map(str::to_owned).to_vec()];
     rows.extend(hosts(survey).into_iter().map(Vec::from));
     let mut lines = notes(survey);
-    if !changes.is_empty() {
-        lines.push("These begin to act with this upgrade. Their files were tried on this host only:".to_owned());
-        lines.extend(changes.iter().map(|change| format!("  {change}")));
-    }
-    if !losses.is_empty() {
-        lines.push("After \"muster upgrade finish\", these lose access or a right. Running jobs go on:".to_owned());
-        lines.extend(losses.iter().map(|loss| format!("  {loss}")));
-    }
     if !defaults.is_empty() {
         lines.push("These defaults change with this upgrade:".to_owned());
         lines.extend(defaults.iter().map(|effect| format!("  {effect}")));
@@ -199,26 +201,26 @@ fn as_text(survey: &Survey, findings: &Findings) -> String {
 }
 
 fn as_json(survey: &Survey, findings: &Findings) -> String {
-    let Findings { changes, losses, defaults, obstacles } = findings;
+    let Findings { defaults, obstacles } = findings;
     let controller = |it: &ReplicaInfo| json!({"name": it.name, "role": it.role, "version": it.version});
     let node = |it: &NodeProgram| json!({"name": it.row.name, "version": it.row.version, "installed": it.installed(), "outdated": it.is_outdated()});
     let value = json!({
         "safe": obstacles.is_empty(),
         "obstacles": obstacles,
-        "begins_to_act": changes,
-        "loses_access": losses,
+        // This release has only changed defaults.
+        "begins_to_act": [],
+        "loses_access": [],
         "changed_defaults": defaults,
         "next": next(survey),
         "controllers": survey.replicas.replicas.iter().map(controller).collect::<Vec<_>>(),
         "nodes": survey.nodes.iter().map(node).collect::<Vec<_>>(),
-        "not_responding": survey.absent,
+        "not_responding": survey.absent_names(),
     });
     format!("{value:#}\n")
 }
 
 #[cfg(test)]
 mod tests {
-    use muster_proto::durable::NodeRow;
     use muster_proto::wire::{DaemonProgram, Need, Problem};
 
     use super::*;
@@ -229,6 +231,7 @@ mod tests {
             name: name.into(),
             role: if name == "a" { "leader" } else { "follower" }.into(),
             version: version.into(),
+            feature_level: PREVIOUS_LEVEL,
             matched_index: Some(5_000),
             voter: true,
             ..ReplicaInfo::default()
@@ -242,7 +245,8 @@ mod tests {
             }),
         };
         let replicas = ["a", "b", "c"].into_iter().zip(controllers).map(replica).collect();
-        let replicas = ReplicaList { replicas, commit_index: 5_000, ..ReplicaList::default() };
+        let replicas =
+            ReplicaList { replicas, commit_index: 5_000, feature_level: PREVIOUS_LEVEL, ..ReplicaList::default() };
         Survey { replicas, nodes: (1..).zip(nodes).map(node).collect(), absent: Vec::new() }
     }
 
@@ -260,25 +264,24 @@ mod tests {
         step([new; 3], &[(old, new), (old, old), (old, old)], "install 0.10.0 on n[2-3],");
         step([new; 3], &[(new, new), (old, new)], "run \"muster upgrade nodes\": a new program is installed on n2");
         let mut done = survey([new; 3], &[(new, new)]);
-        done.replicas.replicas.iter_mut().for_each(|it| it.feature_level = 1);
+        done.replicas.replicas.iter_mut().for_each(|it| it.feature_level += 1);
         assert!(next(&done).starts_with("run \"muster upgrade finish\""));
     }
 
     #[test]
-    fn release_0_3_0_below_its_level_is_an_obstacle() {
-        let with = |in_force, supported: [u32; 3]| {
-            let mut survey = survey(["1"; 3], &[]);
-            survey.replicas.feature_level = in_force;
-            for (replica, level) in survey.replicas.replicas.iter_mut().zip(supported) {
-                replica.feature_level = level;
-            }
-            obstacles(&survey).concat()
-        };
-        assert!(with(10, [11, 11, 11]).ends_with("run \"muster upgrade finish\""));
-        assert!(with(10, [11, 12, 11]).ends_with("run \"muster upgrade finish\""));
-        assert!(with(10, [10, 11, 10]).ends_with("on b, one at a time"));
-        assert_eq!(with(11, [11, 12, 11]), "");
-        assert_eq!(with(10, [10, 12, 10]), "");
+    fn a_cluster_or_a_node_before_the_previous_release_is_an_obstacle() {
+        let previous = (PREVIOUS_RELEASE, PREVIOUS_RELEASE);
+        let mut site = survey([PREVIOUS_RELEASE; 3], &[previous, previous]);
+        site.absent.push(NodeRow { name: "off".into(), version: "0.0.1".into(), ..NodeRow::default() });
+        assert_eq!(obstacles(&site), [""; 0], "a node that is off may have been upgraded");
+        assert!(notes(&site).concat().ends_with("to return: off."));
+
+        site.nodes[1].row.version = "0.0.1".into();
+        site.replicas.too_old_nodes = vec!["n2".into(), "n3".into()];
+        site.replicas.feature_level -= 1;
+        let [nodes, level] = &obstacles(&site)[..] else { panic!("{:?}", obstacles(&site)) };
+        assert!(nodes.starts_with("muster-noded on n[2-3] is older"), "{nodes}");
+        assert!(level.ends_with("run its \"muster upgrade finish\""), "{level}");
     }
 
     #[test]

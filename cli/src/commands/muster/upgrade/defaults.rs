@@ -13,12 +13,14 @@ use muster_fields::accounts::Directory;
 use muster_proto::durable::{NodeRow, power};
 use muster_proto::wire::{ListAccounting, ListJobs, NodeInfo, Ping, ReplicaList, reply, request};
 
-use super::access::listed;
+use super::same_defaults;
 use crate::connect::{Reach, Refusal, unexpected};
 use crate::request::new_config::{in_force, parse_version};
 
 /// The feature level of this release.
 const LEVEL: u32 = 15;
+/// A sentence names so many users, and counts the others.
+const USERS_NAMED_MAX: usize = 100;
 
 /// A sentence for each default that concerns the site.
 #[derive(Debug, Default)]
@@ -43,6 +45,7 @@ impl ChangedDefaults {
         changed.add_settings(config, Home::of_host().has_token_key_of(&config.cluster_name));
         let pong = reach.client.call(request::Body::Ping(Ping {})).await;
         let freezes = matches!(pong, Ok(reply::Body::Pong(pong)) if pong.leases.is_some_and(|terms| terms.freezes));
+        changed.effects.extend(same_defaults::changes(config, replicas, freezes));
         changed.add_nodes(config, freezes, &reach.client.nodes().await?.nodes);
         if config.accounting_storage == AccountingStorage::Slurmdbd && !config.accounting_enforce.associations {
             changed.effects.extend(foreign_accounts(reach).await?);
@@ -102,8 +105,8 @@ impl ChangedDefaults {
         };
         if !config.fence.names_proof && !freezes {
             name_nodes(
-                "Without cgroups, these nodes will keep no lease, so the jobs of a dead one wait for \"muster node \
-                 confirm-dead\". ProofOfDeath=witness keeps the leases",
+                "As long as they use no cgroups, these nodes will keep no lease, so the jobs of a dead one wait for \
+                 \"muster node confirm-dead\". ProofOfDeath=witness keeps the leases",
                 &|_, row| row.lease_ms != 0 && config.fence.levels(&row.name).is_empty(),
             );
         }
@@ -158,6 +161,13 @@ async fn foreign_accounts(reach: &Reach) -> Result<Vec<String>, Refusal> {
         )
     };
     Ok(users_by_account.into_iter().map(sentence).collect())
+}
+
+fn listed(users: &[String]) -> String {
+    match users.split_at_checked(USERS_NAMED_MAX) {
+        Some((named, others)) if !others.is_empty() => format!("{} and {} more", named.join(","), others.len()),
+        _ => users.join(","),
+    }
 }
 
 #[cfg(test)]

@@ -3,20 +3,18 @@
 //! A package only installs a program. These commands say when a restart is safe, restart the nodes, and put the new
 //! feature level in force.
 
-mod access;
-mod changes;
 mod check;
 mod defaults;
 mod nodes;
+mod same_defaults;
 mod status;
 mod survey;
 
 use muster_proto::wire::{FinishUpgrade, ListReplicas, request};
 
 use super::command_line::{JSON, Subcommand, flag, valued};
-use super::{REPORTER, told, with_site};
-use crate::connect::{Reach, block_on};
-use changes::Changes;
+use super::{told, with_site};
+use crate::connect::block_on;
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     Subcommand::new("upgrade check", |it| with_site(|site, reach| block_on(check::run(site, reach, it.json()))))
@@ -38,17 +36,8 @@ pub(super) const SUBCOMMANDS: &[Subcommand] = &[
     })
     .about("", "show the versions and feature levels of the controllers")
     .options(&[JSON]),
-    Subcommand::new("upgrade finish", |_| with_site(|_, reach| finish(reach)))
-        .about("", "enable the new feature level. After this you cannot downgrade"),
+    Subcommand::new("upgrade finish", |_| {
+        with_site(|_, reach| status::ask(reach, request::Body::FinishUpgrade(FinishUpgrade {}), false))
+    })
+    .about("", "enable the new feature level. After this you cannot downgrade"),
 ];
-
-/// It cannot be undone, so what begins to act is tried first: here, and then by the leader.
-fn finish(reach: &Reach) -> u8 {
-    match block_on(Changes::of_cluster(reach)) {
-        Ok(changes) if changes.failures.is_empty() => {
-            status::ask(reach, request::Body::FinishUpgrade(FinishUpgrade {}), false)
-        }
-        Ok(changes) => told(&format!("the upgrade was not finished:\n  {}", changes.failures.join("\n  "))),
-        Err(refusal) => refusal.report(REPORTER, &refusal.text),
-    }
-}

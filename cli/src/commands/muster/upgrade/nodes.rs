@@ -59,7 +59,10 @@ impl Rollout {
             return told("no node was restarted. Fix these problems, or name only the other nodes");
         }
         if !survey.absent.is_empty() {
-            print(&format!("left out, because they do not respond: {}\n", hostlist::fold_sorted(&survey.absent)));
+            print(&format!(
+                "left out, because they do not respond: {}\n",
+                hostlist::fold_sorted(&survey.absent_names())
+            ));
         }
         let mut done = 0;
         for batch in wanted.chunks(self.batch) {

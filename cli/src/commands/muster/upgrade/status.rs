@@ -69,19 +69,19 @@ mod tests {
             ..ReplicaInfo::default()
         };
         let replicas = ["a", "b", "c"].into_iter().zip(levels).map(replica).collect();
-        ReplicaList { replicas, feature_level: 1, ..ReplicaList::default() }
+        ReplicaList { replicas, feature_level: 14, ..ReplicaList::default() }
     }
 
     #[test]
     fn an_upgrade_is_told_from_its_beginning_to_its_end() {
         let last = |levels: &[u32]| status(&list(levels)).lines().last().expect("a line").to_owned();
-        assert_eq!(last(&[1, 1, 1]), "feature level 1 is in force; no upgrade is under way");
+        assert_eq!(last(&[14, 14, 14]), "feature level 14 is in force; no upgrade is under way");
         assert_eq!(
-            last(&[2, 1, 1]),
-            "feature level 1 is in force; an upgrade is under way: level 2 is not supported yet by b, c"
+            last(&[15, 14, 14]),
+            "feature level 14 is in force; an upgrade is under way: level 15 is not supported yet by b, c"
         );
-        assert!(last(&[2, 2, 2]).contains("every controller supports level 2: \"muster upgrade finish\""));
-        assert!(as_json(&list(&[2, 1, 1])).contains("\"all_know_level\": 1"));
-        assert!(status(&list(&[2, 1, 1])).starts_with("NAME  VERSION  SUPPORTS LEVEL\na     0.2      2\n"));
+        assert!(last(&[15, 15, 15]).contains("every controller supports level 15: \"muster upgrade finish\""));
+        assert!(as_json(&list(&[15, 14, 14])).contains("\"all_know_level\": 14"));
+        assert!(status(&list(&[15, 14, 14])).starts_with("NAME  VERSION  SUPPORTS LEVEL\na     0.15     15\n"));
     }
 }

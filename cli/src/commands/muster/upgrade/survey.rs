@@ -16,7 +16,7 @@ pub(super) struct Survey {
     /// Nodes that should answer.
     pub(super) nodes: Vec<NodeProgram>,
     /// Nodes that are known to be off or silent. They run the installed program when they start.
-    pub(super) absent: Vec<String>,
+    pub(super) absent: Vec<NodeRow>,
 }
 
 /// A node and its answer.
@@ -45,8 +45,12 @@ impl Survey {
         let asked: Vec<_> = stream::iter(present).map(ask).buffered(UPGRADE_REQUESTS_MAX).collect().await;
         let is_off = |node: &NodeProgram| node.row.base() != NodeBase::Up && node.program.is_err();
         let (off, nodes): (Vec<_>, Vec<_>) = asked.into_iter().partition(is_off);
-        let absent = absent.into_iter().chain(off.into_iter().map(|node| node.row)).map(|row| row.name).collect();
+        let absent = absent.into_iter().chain(off.into_iter().map(|node| node.row)).collect();
         Ok(Self { replicas, nodes, absent })
+    }
+
+    pub(super) fn absent_names(&self) -> Vec<&str> {
+        self.absent.iter().map(|row| row.name.as_str()).collect()
     }
 
     /// The oldest version that a controller runs. No node may run a newer one.

@@ -91,7 +91,7 @@ impl WattPool {
         (self.searches, self.shortfalls) = (0, BTreeMap::new());
     }
 
-    /// The reason of a job with a shortfall. It has a text, because older commands do not know its code.
+    /// The reason of a job with a shortfall. Its text is stored with the code.
     pub(in crate::sched) fn known_reason(&self, sluid: u64) -> Option<PendingReason> {
         let reason = self.shortfalls.get(&sluid).map(|_| Reason::PowerNotAvail)?;
         Some(PendingReason { detail: reason.to_string(), ..PendingReason::of(reason) })
