@@ -16,7 +16,8 @@ use tokio::time::Instant;
 
 use super::administrators::Administrators;
 use super::token_files::WebTokens;
-use super::web_tokens::{NO_KEY, TokenRules};
+use super::token_signatures::NO_KEY;
+use super::web_tokens::TokenRules;
 use crate::request::{Caller, Refusal};
 use crate::services::health::Health;
 use crate::services::users::{User, Users, UsersError};

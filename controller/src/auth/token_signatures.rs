@@ -16,8 +16,6 @@ pub(super) const NO_KEY: &str = "this controller has no key for the token";
 const NO_TOKEN: &str = "this is no signed token";
 const WRONG_SIGNATURE: &str = "the token's signature is wrong";
 const OWN_HEADER: &str = r#"{"typ":"JWT","alg":"HS256"}"#;
-/// Members of a header that are not used, and must be texts.
-const OTHER_TEXTS: [&str; 8] = ["typ", "cty", "jku", "x5u", "x5t", "x5t#S256", "url", "nonce"];
 
 /// Who has signed a token.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,10 +26,23 @@ pub(super) enum Algorithm {
     Rs256,
 }
 
+/// RFC 7515, 4.1. Only `alg` and `kid` are used. The other members must have their type, and stand once.
 #[derive(Deserialize)]
+#[expect(dead_code, reason = "for most members only the reading counts")]
 struct Header {
     alg: String,
     kid: Option<String>,
+    typ: Option<String>,
+    cty: Option<String>,
+    jku: Option<String>,
+    jwk: Option<Map<String, Json>>,
+    x5u: Option<String>,
+    x5c: Option<Vec<String>>,
+    x5t: Option<String>,
+    #[serde(rename = "x5t#S256")]
+    x5t_s256: Option<String>,
+    url: Option<String>,
+    nonce: Option<String>,
     #[serde(flatten)]
     others: Map<String, Json>,
 }
@@ -61,10 +72,6 @@ pub(super) fn verify(token: &str, keys: &TokenKeys) -> Result<(Algorithm, Json),
     let (message, signature) = token.rsplit_once('.').ok_or(NO_TOKEN)?;
     let (header, claims) = message.rsplit_once('.').ok_or(NO_TOKEN)?;
     let header: Header = read(header).ok_or(NO_TOKEN)?;
-    let is_no_text = |name: &&str| header.others.get(*name).is_some_and(|it| !it.is_string() && !it.is_null());
-    if header.alg == "none" || OTHER_TEXTS.iter().any(is_no_text) {
-        return Err(NO_TOKEN);
-    }
     // An empty signature is never right.
     let signature = BASE64_URL_SAFE_NO_PAD.decode(signature).unwrap_or_default();
     let (algorithm, verified) = match header.alg.as_str() {
@@ -76,6 +83,7 @@ pub(super) fn verify(token: &str, keys: &TokenKeys) -> Result<(Algorithm, Json),
             let key = header.kid.and_then(|id| keys.public.get(&id)).ok_or(NO_KEY)?.as_ref().map_err(|why| *why)?;
             (Algorithm::Rs256, key.verify(&RSA_PKCS1_2048_8192_SHA256, message.as_bytes(), &signature))
         }
+        "none" => return Err(NO_TOKEN),
         _ => return Err("the token's algorithm is neither HS256 nor RS256"),
     };
     // RFC 7515, 4.1.11: such a token is invalid for a receiver that knows no extension.

@@ -11,7 +11,6 @@ use serde_json::{Value as Json, json};
 use super::checked_tokens::{CheckedTokens, SignedClaims};
 use super::token_identity::identity_in;
 use super::token_keys::TokenKeys;
-pub(super) use super::token_signatures::NO_KEY;
 use super::token_signatures::{self, Algorithm};
 
 /// Longest token. Identity providers put the user's groups into theirs.
