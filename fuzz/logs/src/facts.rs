@@ -80,9 +80,6 @@ impl<'a> Facts<'a> {
         let now_ms = self.now_ms;
         match name {
             "level" => text(self.level),
-            "from_level_ten" => (self.level >= 10).then(String::new),
-            "from_level_eleven" => (self.level >= 11).then(String::new),
-            "may_requeue" => (self.level != 12 || !self.has_ended_while_waiting()).then(String::new),
             "index" => text(format_args!("{:016}", self.replica.applied_index)),
             "unique" => text(format_args!("{:016x}", self.replica.applied_index << 16 | random.random_range(0..4_096))),
             "now_ms" => text(now_ms),
@@ -120,14 +117,6 @@ impl<'a> Facts<'a> {
             "past_row" => self.past_row(random),
             _ => duty(cluster, name, now_ms, random),
         }
-    }
-
-    /// Whether the job, or a task of its array, has. At level 12 the steps of its next run are not stored, so a restart changes the state.
-    fn has_ended_while_waiting(&self) -> bool {
-        let Some(job) = self.job else { return false };
-        let is_same_array = |other: &Job| job.row.array_job_id != 0 && other.row.array_job_id == job.row.array_job_id;
-        let mut related = self.replica.cluster.jobs.iter().filter(|it| it.sluid() == job.sluid() || is_same_array(it));
-        related.any(|it| it.state().is_finished() && it.shown_attempt().is_none())
     }
 
     fn past_row(&self, random: &mut StdRng) -> Option<String> {

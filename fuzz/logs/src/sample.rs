@@ -47,31 +47,6 @@ mod tests {
     use crate::tally::Tally;
 
     #[test]
-    fn random_logs_give_the_rows_of_release_0_1_0() {
-        replay(3);
-    }
-
-    #[test]
-    fn random_logs_give_the_rows_of_release_0_2_0() {
-        replay(10);
-    }
-
-    #[test]
-    fn random_logs_give_the_rows_of_release_0_3_0() {
-        replay(11);
-    }
-
-    #[test]
-    fn random_logs_give_the_rows_of_release_0_4_0() {
-        replay(12);
-    }
-
-    #[test]
-    fn random_logs_give_the_rows_of_release_0_5_0() {
-        replay(13);
-    }
-
-    #[test]
     fn random_logs_give_the_rows_of_release_0_6_0() {
         replay(14);
     }
