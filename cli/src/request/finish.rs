@@ -55,7 +55,7 @@ impl Draft {
         Ok(JobSpec {
             kind: command.kind.into(),
             kill_on_invalid_dependency: self.client.kill_on_invalid_dependency == Some(true),
-            // Elsewhere the option asks for the default, which must not need a feature level.
+            // Elsewhere the option asks for the default, so the job does not store it.
             outlasts_invalid_dependency: self.client.kill_on_invalid_dependency == Some(false) && kills_invalid(site),
             array,
             command: command.script,

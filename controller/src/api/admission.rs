@@ -5,8 +5,8 @@
 use std::net::IpAddr;
 use std::time::Duration;
 
+use muster_dialect::errno;
 use muster_dialect::het::COMPONENTS_MAX;
-use muster_dialect::{errno, hostlist};
 use muster_model::cluster::Feature;
 use muster_proto::durable::{JobKind, JobSpec, SubmitJob, TaskOptions, UpdateJob, command};
 
@@ -43,16 +43,7 @@ impl Call<'_> {
             trim_mail_addresses(spec);
             self.create_site_names(spec).await;
         }
-        if !self.has(Feature::SpecResources) {
-            // Older releases ran such a job without these options, so an upgrade must not refuse it.
-            job.spec.iter_mut().chain(&mut job.components).for_each(|it| it.request.clear_spec_options());
-        }
-        if !self.has(Feature::GpuOptionKept) {
-            for tuning in job.spec.iter_mut().chain(&mut job.components).filter_map(|it| it.tuning.as_mut()) {
-                tuning.names_gpus_per_node = false;
-            }
-        }
-        // Commands send it unasked, so it must not need a feature level.
+        // Only the filters read it, so it is not stored.
         task_options(job.spec.iter_mut().chain(&mut job.components)).for_each(|it| it.requested_context.clear());
         if let Err(refusal) = self.admit_buffers(&mut job).await {
             self.confirm_refusal().await?;
@@ -92,9 +83,6 @@ impl Call<'_> {
         }
         // Only a filter may choose it.
         task_options(components.iter_mut().chain([&mut spec])).for_each(|it| it.selinux_context.clear());
-        if !self.has(Feature::RequestDetails) {
-            components.iter_mut().chain([&mut spec]).for_each(lower_level);
-        }
         Ok(SubmitJob { spec: Some(spec), components, script, environment, filtered: None })
     }
 
@@ -182,17 +170,6 @@ impl Call<'_> {
     }
 }
 
-/// New commands keep working until an upgrade is finished: what is only shown is dropped, and a pool gives its first nodes.
-fn lower_level(spec: &mut JobSpec) {
-    spec.tuning = None;
-    let request = &mut spec.request;
-    if request.placement_options.as_mut().is_some_and(|options| std::mem::take(&mut options.node_pool)) {
-        let mut pool = hostlist::parse(&request.required_nodes).unwrap_or_default();
-        pool.truncate(request.min_nodes.max(1) as usize);
-        (request.required_nodes, request.max_nodes) = (hostlist::fold(&pool), request.min_nodes);
-    }
-}
-
 /// Steps take the frequency from the job's environment. sbatch has put it there, but the REST API and filters have not.
 fn name_cpu_frequency(job: &mut SubmitJob) {
     const START: &[u8] = b"SLURM_CPU_FREQ_REQ=";
@@ -215,22 +192,4 @@ fn task_options<'a>(jobs: impl Iterator<Item = &'a mut JobSpec>) -> impl Iterato
 
 fn check_name(spec: &JobSpec) -> Result<(), Refusal> {
     if spec.name.len() > NAME_BYTES_MAX { Err(Refusal::slurm(errno::ESLURM_PATHNAME_TOO_LONG)) } else { Ok(()) }
-}
-
-#[cfg(test)]
-mod tests {
-    use muster_proto::durable::{PlacementOptions, Tuning};
-
-    use super::*;
-
-    #[test]
-    fn before_the_level_a_pool_gives_its_first_nodes_and_nothing_new_is_stored() {
-        let mut spec =
-            JobSpec { tuning: Some(Tuning { segment_size: 2, ..Tuning::default() }.into()), ..JobSpec::default() };
-        (spec.request.required_nodes, spec.request.min_nodes, spec.request.max_nodes) = ("n[1-4]".into(), 2, 3);
-        spec.request.placement_options = Some(Box::new(PlacementOptions { node_pool: true, ..Default::default() }));
-        lower_level(&mut spec);
-        assert_eq!((spec.request.required_nodes.as_str(), spec.request.max_nodes), ("n[1-2]", 2));
-        assert!(spec.tuning.is_none() && !spec.request.options().node_pool);
-    }
 }

@@ -6,7 +6,6 @@ use muster_channel::Home;
 use muster_channel::joining::{JoinError, find_authority_key, store_next_key};
 use muster_channel::tls::{KeyId, Role, Successor};
 use muster_dialect::{errno, hostlist};
-use muster_model::cluster::Feature;
 use muster_proto::durable::AuthorityStage::{self, Prepared, Single, Switched};
 use muster_proto::durable::{EnterAuthorityStage, NodeBase, RecordControllerKey, ReplicaRow, command};
 use muster_proto::wire::{AdvanceAuthority, AuthorityKey, FetchAuthorityKey, ReportTrust, TrustStatus, reply};
@@ -80,17 +79,13 @@ impl Call<'_> {
         Ok(reply::Body::AuthorityKey(AuthorityKey { pem }))
     }
 
-    /// The folder of this controller's keys, if the cluster can replace them.
+    /// The folder of this controller's keys.
     pub(super) fn require_own_authority(&self) -> Result<&Home, Refusal> {
         let Some(home) = &self.controller.settings.home else {
             return Err(failed(
                 "this cluster has no CA of \"muster init\". For certificates from files, see \"muster pki --help\"",
             ));
         };
-        if !self.has(Feature::KeyReplacement) {
-            let level = Feature::KeyReplacement.level();
-            return Err(failed(format!("this needs feature level {level}: see \"muster upgrade --help\"")));
-        }
         Ok(home)
     }
 

@@ -4,9 +4,8 @@ use std::sync::atomic::Ordering;
 
 use futures::future::BoxFuture;
 use muster_dialect::errno;
-use muster_model::cluster::{Feature, Outcome};
-use muster_proto::durable::accounting_change::Change;
-use muster_proto::durable::{Answer, ChangeAccounting, Command, command};
+use muster_model::cluster::Outcome;
+use muster_proto::durable::{Answer, Command, command};
 
 use super::call::{ApiResult, Call, done, unless_cut_off};
 use super::disk_space::Purpose;
@@ -19,37 +18,6 @@ impl Call<'_> {
             let answer = self.propose(body).await?;
             Ok(done(answer.message, answer.count, answer.version))
         })
-    }
-
-    /// Leaves out the fields that the feature level lacks. Accounts are then deleted with their association, and a load
-    /// must allow each default QOS.
-    pub(super) async fn change_accounting(&self, mut request: ChangeAccounting) -> ApiResult {
-        let may_stay = self.has(Feature::AccountsWithoutAssociation);
-        let may_skip_check = self.has(Feature::DefaultQosOfNamed);
-        for change in request.changes.iter_mut().filter_map(|it| it.change.as_mut()) {
-            if let Change::DeleteAccounts(filter) = change {
-                filter.keeps_accounts &= may_stay;
-            }
-            if let Some(settings) = change.association_settings_mut() {
-                settings.any_default_qos &= may_skip_check;
-            }
-        }
-        if !self.has(Feature::NoAccountBelowItsChild) {
-            self.check_accounting_plan(&request).await?;
-        }
-        self.change(command::Body::ChangeAccounting(request)).await
-    }
-
-    /// Refuses what apply would still accept, such as a move of an account below its own child. The sender may have asked
-    /// an older controller for its plan, or none. At these levels, only the refusals that apply lacks have a code. The
-    /// others are left to apply, which also recognises a repeated request.
-    async fn check_accounting_plan(&self, request: &ChangeAccounting) -> Result<(), Refusal> {
-        self.require_leader()?;
-        let origin = self.caller.origin(&self.caller_name().await);
-        match self.member.local.read(|cluster| cluster.plan_accounting(&origin, request)) {
-            Err(answer) if answer.coded.is_some() => Err(Refusal::rejected(answer)),
-            Ok(_) | Err(_) => Ok(()),
-        }
     }
 
     /// Proposes `body` as this request. A repeated request is applied once.

@@ -1,6 +1,6 @@
 //! Refuses a change that names no record, whichever program has sent it (ADR 77).
 //!
-//! Apply would take some of these for "all", and answer "done" to the others. This check needs no feature level.
+//! Apply would take some of these for "all", and answer "done" to the others.
 
 use muster_dialect::errno;
 use muster_dialect::job_conditions::is_blank;

@@ -8,7 +8,7 @@ use muster_dialect::conf::parameters::EXPEDITED_REQUEUE;
 use muster_dialect::{errno, raw};
 use muster_fields::records::Job;
 use muster_fields::script::JobDescription;
-use muster_model::cluster::{Feature, Outcome};
+use muster_model::cluster::Outcome;
 use muster_proto::durable::{Answer, JobSpec, JobTarget, SubmitJob, UpdateJob};
 use muster_proto::wire::ListJobs;
 
@@ -31,19 +31,12 @@ impl Call<'_> {
         let Some(chain) = self.newest_filters().await? else { return Ok(job) };
         let config = chain.config.clone();
         let verdict = self.verdict(chain, Subject::of_job(self.caller.uid, &job), number).await?;
-        // A value from a filter that the site or its feature level forbids would make the leader refuse each job.
+        // A value from a filter that the site forbids would make the leader refuse each job.
         let has_asked = |is_set: fn(&JobSpec) -> bool| job.spec.iter().chain(&job.components).any(is_set);
-        let may_outlast = self.has(Feature::InvalidDependencyKept) || has_asked(|it| it.outlasts_invalid_dependency);
         let may_expedite = config.conf.has_word(&EXPEDITED_REQUEUE) || has_asked(|it| it.expedite);
-        let may_choose_node =
-            self.has(Feature::BatchFeatures) || has_asked(|it| !it.request.options().batch_features.is_empty());
         let mut job = verdict.into_job(job, &config.conf.gres_types)?;
         for spec in job.spec.iter_mut().chain(&mut job.components) {
-            spec.outlasts_invalid_dependency &= may_outlast;
             spec.expedite &= may_expedite;
-            if !may_choose_node && let Some(options) = &mut spec.request.placement_options {
-                options.batch_features.clear();
-            }
         }
         Ok(job)
     }

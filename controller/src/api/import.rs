@@ -35,9 +35,6 @@ impl Call<'_> {
         if request.dry_run {
             return Ok(done(String::new(), import.runs.len() as u32, stored.imported_until_s));
         }
-        if !self.has(Feature::MoveInStages) {
-            import.stage = None;
-        }
         if !self.has(Feature::SizesOfRuns) {
             for run in &mut import.runs {
                 run.is_resized = false;

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use muster_dialect::conf::{Records, Retention};
 use muster_dialect::errno;
-use muster_model::cluster::Feature;
 use muster_model::cluster::audit::Description;
 use muster_proto::durable::{ArchivePart, EditHistory, command::Body};
 use muster_proto::wire::{ErasedUser, PurgeHistory, reply};
@@ -49,10 +48,6 @@ impl Call<'_> {
         self.require_admin_host()?;
         self.require_leader()?;
         self.read_index().await?;
-        if !self.member.local.read(|cluster| cluster.has(Feature::Retention)) {
-            let needed = Feature::Retention.level();
-            return Err(refused(format!("this needs feature level {needed}: run \"muster upgrade status\"")));
-        }
         Ok(())
     }
 

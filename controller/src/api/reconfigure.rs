@@ -3,7 +3,6 @@
 use muster_dialect::conf::extensions::is_only_filter;
 use muster_dialect::conf::{Diagnostic, Origin, PastVersion, Severity, Statements, directory_of};
 use muster_dialect::errno;
-use muster_model::cluster::{Feature, setting_beyond};
 use muster_proto::durable::{ApplyConfig, ConfigFiles, ConfigRow, command};
 use muster_proto::wire::Reconfigure;
 
@@ -34,7 +33,6 @@ impl Call<'_> {
         let files =
             files.ok_or_else(|| refused("the request has no files: upgrade this host's commands".to_owned()))?;
         let notes = check(&files, self.controller)?;
-        check_level(&files, self.member)?;
         if !request.force
             && let (Some(new), Some(known)) = (config::parse(&files).config, self.member.config())
         {
@@ -45,7 +43,7 @@ impl Call<'_> {
         let base_version = self.check_base(&files, &request).await?;
         let may_drop = request.force || (request.source.is_empty() && !request.is_of_restart);
         let notes = notes + &super::extensions::check(self.controller, &files, may_drop).await?;
-        let keeps_changes = request.is_of_restart && self.has(Feature::RestartKeepsChanges);
+        let keeps_changes = request.is_of_restart;
         let (why, source) = (request.why, request.source);
         let apply = ApplyConfig { files: Some(files), base_version, why, source, keeps_changes };
         let body = command::Body::ApplyConfig(apply);
@@ -142,16 +140,6 @@ pub(super) fn check(files: &ConfigFiles, controller: &ControllerContext) -> Resu
     }
     found.fence.check_complete().map_err(refused)?;
     Ok(notes)
-}
-
-/// Refuses settings that older replicas could not read.
-fn check_level(files: &ConfigFiles, member: &ReplicaContext) -> Result<(), Refusal> {
-    let level = member.local.read(|cluster| cluster.meta().feature_level);
-    let Some(setting) = config::parse(files).config.and_then(|found| setting_beyond(&found, level)) else {
-        return Ok(());
-    };
-    let why = format!("{setting}: run \"muster upgrade status\"");
-    Err(Refusal::with(errno::ESLURM_NOT_SUPPORTED, why))
 }
 
 /// Refuses users that do not exist: no controller would start with them.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use muster_dialect::{errno, hostlist};
-use muster_model::cluster::{Cluster, Feature};
+use muster_model::cluster::Cluster;
 use muster_proto::durable::{
     DeleteReservation, NameListChange, PutReservation, ReservationFlag, command, name_list_change::How,
 };
@@ -42,9 +42,7 @@ impl Call<'_> {
             }
         }
         request.members.clear();
-        if let Some(change) = &request.groups
-            && self.has(Feature::IdleTimeOfHolders)
-        {
+        if let Some(change) = &request.groups {
             let members = tokio::time::timeout(MEMBERS_WAIT_MAX, self.reservation_members(&request.name, change)).await;
             match members {
                 Ok(Some(members)) => request.members = members,

@@ -107,7 +107,7 @@ impl Call<'_> {
             Body::CancelJobs(request) => self.cancel_jobs(request).await,
             Body::RequeueJob(request) => self.change(Command::RequeueJob(request)).await,
             Body::EndAllocation(request) => self.change(Command::EndAllocation(request)).await,
-            Body::SignalStep(request) => self.signal_step(request).await,
+            Body::SignalStep(request) => self.change(command::Body::SignalStep(request)).await,
             Body::UpdateStep(request) => self.change(Command::UpdateStep(request)).await,
             Body::CreateNodes(request) => self.change(Command::CreateNodes(request)).await,
             Body::DeleteNodes(request) => self.change(Command::DeleteNodes(request)).await,
@@ -130,7 +130,7 @@ impl Call<'_> {
             Body::SetLogging(request) => self.change(Command::SetLogging(request)).await,
             Body::PutReservation(request) => self.put_reservation(request).await,
             Body::DeleteReservation(request) => self.delete_reservation(request).await,
-            Body::ChangeAccounting(request) => self.change_accounting(request).await,
+            Body::ChangeAccounting(request) => self.change(command::Body::ChangeAccounting(request)).await,
             Body::NotifyJob(request) => self.change(Command::NotifyJob(request)).await,
 
             Body::ListHostConfigs(request) => self.host_configs(request).await,

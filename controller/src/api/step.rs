@@ -3,8 +3,7 @@
 use bytes::Bytes;
 use muster_dialect::errno;
 use muster_dialect::het::COMPONENTS_MAX;
-use muster_model::cluster::Feature;
-use muster_proto::durable::{CreateStep, Exec, SignalStep, StepSpec, command};
+use muster_proto::durable::{CreateStep, Exec, StepSpec, command};
 use muster_proto::wire::{MakeStep, StepMade, reply};
 use prost::Message;
 
@@ -87,38 +86,29 @@ impl Call<'_> {
         if request.environment.len() > ENVIRONMENT_BYTES_MAX {
             return Err(Refusal::with(errno::ESLURM_WRITING_TO_FILE, "the environment is larger than 2 MiB"));
         }
-        let kept = if self.has(Feature::RequestDetails) { SUBMIT_LINE_BYTES_MAX } else { 0 };
-        spec.submit_line.truncate(spec.submit_line.floor_char_boundary(kept));
-        if !self.has(Feature::FilesOfSrun) {
-            spec.srun_files = None;
-        }
+        spec.submit_line.truncate(spec.submit_line.floor_char_boundary(SUBMIT_LINE_BYTES_MAX));
         self.create_excluded_nodes(&spec.excluded_nodes).await;
         let long = take_program(&mut spec)?;
         let (environment, reference) = self.store_blob(owner, request.environment, Purpose::Step).await?;
         spec.exec.environment = reference.or(spec.exec.environment);
         let (program, reference) = self.store_blob(owner, long, Purpose::Step).await?;
         spec.program = reference;
-        spec.isolates_gpus &= self.has(Feature::TaskDevices);
-        let knows_first_task = request.knows_first_task && self.has(Feature::TopologyRanks);
-        let mut step =
-            CreateStep { sluid, spec: Some(spec), environment, program, knows_first_task, ..CreateStep::default() };
-        step.takes_any_nodes = request.takes_any_nodes && self.has(Feature::StepsTakeTurns);
-        if self.has(Feature::StepsOfOwnRun) {
-            step.caller_sluid = request.caller_sluid;
-            step.caller_attempt = request.caller_attempt;
-        }
+        let step = CreateStep {
+            sluid,
+            spec: Some(spec),
+            environment,
+            program,
+            knows_first_task: request.knows_first_task,
+            takes_any_nodes: request.takes_any_nodes,
+            caller_sluid: request.caller_sluid,
+            caller_attempt: request.caller_attempt,
+            ..CreateStep::default()
+        };
         // Apply would answer a repeated request from its memory, without this check.
         if self.member.local.read(|cluster| cluster.is_from_earlier_run(&step)) {
             return Err(Refusal::slurm(errno::ESLURM_ALREADY_DONE));
         }
         Ok(step)
-    }
-
-    pub(super) async fn signal_step(&self, mut request: SignalStep) -> ApiResult {
-        if !self.has(Feature::StepsOfOwnRun) {
-            request.attempt = 0;
-        }
-        self.change(command::Body::SignalStep(request)).await
     }
 
     fn step_made(&self, sluid: u64, step_id: u32, srun: Option<&Srun>) -> Result<StepMade, Refusal> {

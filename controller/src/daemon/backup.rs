@@ -11,7 +11,7 @@ use anyhow::{Context, Result};
 use muster_controller::{parse_config, with_sisters};
 use muster_dialect::conf::{Config, SISTERS, extensions, file_name};
 use muster_dialect::{date, hostlist};
-use muster_model::cluster::{Cluster, setting_beyond};
+use muster_model::cluster::Cluster;
 use muster_proto::durable::ConfigFiles;
 use muster_raft_store::{ENTRY_BYTES_MAX, OlderJobs, StoreKind};
 use prost::Message;
@@ -147,9 +147,6 @@ fn check_files(cluster: &Cluster, plan: &Plan) -> Result<(), String> {
     let used = extensions::ALL.iter().filter(|it| plan.config.uses(it)).map(|it| it.name);
     if let Some(name) = SISTERS.into_iter().chain(used).find(is_lacking) {
         return Err(format!("it has a {name}, and there is none beside {path}: put one there. It may be empty"));
-    }
-    if let Some(setting) = setting_beyond(&plan.config, cluster.meta().feature_level) {
-        return Err(format!("{setting}, which the snapshot lacks: remove the key"));
     }
     if plan.files.encoded_len() > ENTRY_BYTES_MAX {
         return Err(format!("the files of {path} have more than {ENTRY_BYTES_MAX} bytes"));

@@ -7,7 +7,6 @@ use muster_dialect::conf::extensions::{ExtensionFile, JOB_SUBMIT};
 use muster_dialect::errno::{self, SlurmError};
 use muster_fields::records::Job;
 use muster_fields::script::{JobDescription, ScriptValue};
-use muster_model::cluster::Feature;
 use muster_model::config::InForce;
 use muster_proto::durable::{Identity, SubmitJob};
 use muster_proto::wire::Failure;
@@ -55,7 +54,7 @@ impl Subject {
 impl Chain {
     /// `None`: no filter acts.
     pub(crate) fn in_force(controller: &Arc<ControllerContext>, member: &Arc<ReplicaContext>) -> Option<Self> {
-        let config = member.local.read(|it| it.config().filter(|_| it.has(Feature::SubmitFilters)).cloned())?;
+        let config = member.config()?;
         let plugins = Some(config.conf.plugins("JobSubmitPlugins")).filter(|all| !all.is_empty())?;
         Some(Self { controller: controller.clone(), member: member.clone(), config, plugins, candidate: None })
     }

@@ -10,7 +10,6 @@ use muster_channel::outside::Lane;
 use muster_channel::tls::{Key, KeyId, TrustFile};
 use muster_channel::{Client, ClientOptions, Home};
 use muster_dialect::conf::Config;
-use muster_model::cluster::Feature;
 use muster_proto::durable::{ReplicaRow, RestoreTrust, Trust, command};
 use muster_proto::wire::{FetchAuthorityKey, ReportTrust, reply, request};
 
@@ -29,10 +28,7 @@ pub(super) async fn follow_trust(controller: Arc<ControllerContext>, member: Arc
     let mut logged = String::new();
     loop {
         tokio::time::sleep(controller.settings.timers.look_again).await;
-        if member
-            .local
-            .read(|cluster| !cluster.has(Feature::KeyReplacement) || reported == Some(cluster.trust().version))
-        {
+        if member.local.read(|cluster| !cluster.is_founded() || reported == Some(cluster.trust().version)) {
             continue;
         }
         let trust = member.local.read(|cluster| cluster.trust().clone());

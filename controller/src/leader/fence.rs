@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use muster_model::cluster::{Feature, FenceDuty, Outcome};
+use muster_model::cluster::{FenceDuty, Outcome};
 use muster_proto::durable::{BeginFenceCall, CloseFence, EndFenceCall, FenceRow, RequestFence, command};
 use muster_proto::wire::FenceResult;
 use tokio::task::JoinSet;
@@ -187,9 +187,6 @@ async fn begin(term: &Term, fence: u64, call: u32) -> Option<FenceRow> {
 fn count_late_nodes(term: &Term) -> u32 {
     let now_ms = term.member.now_ms();
     term.member.local.read(|cluster| {
-        if !cluster.has(Feature::AutomaticActions) {
-            return 0;
-        }
         let unmarked = late_nodes(term, cluster, now_ms).into_iter().filter(|node| !node.row.not_responding);
         u32::try_from(unmarked.count()).unwrap_or(u32::MAX)
     })

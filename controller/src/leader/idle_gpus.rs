@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use muster_dialect::conf::parameters::{IDLE_GPU_END, IDLE_GPU_WARN};
 use muster_dialect::tres::GPU;
-use muster_model::cluster::{Cluster, Feature, Stall, Stalls};
+use muster_model::cluster::{Cluster, Stall, Stalls};
 use muster_proto::durable::{ActOnIdleGpus, AutomaticRule, Suspicion, command};
 
 use super::stalls::{StallJudge, running_time};
@@ -79,7 +79,7 @@ fn measure(
     let job = cluster.jobs.get(sluid)?;
     let has_asked =
         job.requested_tres(&cluster.inventory()).gres.iter().any(|(kind, count)| kind.name == GPU && *count != 0);
-    if !cluster.has(Feature::JobProfiles) || job.is_het() || !has_asked {
+    if job.is_het() || !has_asked {
         return None;
     }
     let attempt = job.running_attempt()?;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use muster_dialect::conf::Proof;
 use muster_dialect::timing::{SUSPECT_PART, heartbeat_ms};
-use muster_model::cluster::{Cluster, Feature, NOT_RESPONDING, Node};
+use muster_model::cluster::{Cluster, NOT_RESPONDING, Node};
 use muster_proto::durable::{LoseNode, NodeBase, ProveNodeDead, ReturnNode, SuspectNode, command};
 use tokio::time::Instant;
 
@@ -97,7 +97,6 @@ fn timeout_s(term: &Term) -> u32 {
 fn due(term: &Term, limit: Duration, listened: Duration, standstill: &Standstill) -> Vec<command::Body> {
     let nodes: Vec<_> = term.member.local.read(|cluster| cluster.nodes.iter().cloned().collect());
     let now_ms = term.member.now_ms();
-    let level = term.member.local.read(|cluster| cluster.meta().feature_level);
     let listened = listened.min(term.member.local.read(|cluster| since_pause(cluster, now_ms)));
     let mut due = Vec::new();
     for node in nodes.iter().filter(|node| is_judged(node)) {
@@ -114,8 +113,8 @@ fn due(term: &Term, limit: Duration, listened: Duration, standstill: &Standstill
         let mut verdict = judge(node, Hearing { heard, silence, counted, listened, is_lost }, limit);
         let silent_ms = silence.as_millis() as u64;
         match &mut verdict {
-            Some(command::Body::LoseNode(lose)) if Feature::JobRecovery.is_in(level) => lose.silent_ms = silent_ms,
-            Some(command::Body::SuspectNode(mark)) if Feature::SilentRuns.is_in(level) => mark.silent_ms = silent_ms,
+            Some(command::Body::LoseNode(lose)) => lose.silent_ms = silent_ms,
+            Some(command::Body::SuspectNode(mark)) => mark.silent_ms = silent_ms,
             _ => {}
         }
         due.extend(verdict);

@@ -14,7 +14,7 @@ use muster_dialect::{cpus_per_node, hostlist};
 use muster_fields::early_end;
 use muster_fields::interruption::{self, story};
 use muster_model::cluster::dispatch::{NodeOrder, launched_when_prepared};
-use muster_model::cluster::{BlobKey, Cluster, Feature, Job, began_ms};
+use muster_model::cluster::{BlobKey, Cluster, Job, began_ms};
 use muster_model::resources::{BitSet, UNLIMITED, array, gres_kind};
 use muster_proto::durable::{Attempt, BlobRef, FaultKind, JobKind, JobSpec, NodeAllocation, StepNode, StepSpec};
 use muster_proto::wire::{
@@ -322,9 +322,6 @@ fn facts_of_all(cluster: &Cluster, job: &Job, attempt: &Attempt) -> AttemptFacts
 
 /// The job's nodes decide if those that have a `CpuBind` agree. Otherwise its partition does.
 fn cpu_bind(cluster: &Cluster, attempt: &Attempt, partition: &str) -> DefaultBind {
-    if !cluster.has(Feature::CpuBind) {
-        return DefaultBind::default();
-    }
     let nodes = allocations(attempt).filter_map(|share| cluster.nodes.get(share.node));
     let mut of_nodes = nodes.map(|node| node.cpu_bind()).filter(|bind| bind.is_set());
     if let Some(first) = of_nodes.next()

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use futures::stream::{self, StreamExt};
-use muster_model::cluster::{Feature, PORT_UNREACHABLE};
+use muster_model::cluster::PORT_UNREACHABLE;
 use muster_proto::durable::{AutomaticRule, RecordNodeHealth, Suspicion, command};
 use muster_proto::wire::knocked::Answer;
 use tokio::time::{Instant, sleep};
@@ -61,13 +61,11 @@ pub(super) async fn run(term: Term) {
     let mut probes = Probes::new();
     loop {
         sleep(term.controller.settings.timers.port_round).await;
-        if term.member.local.read(|cluster| cluster.has(Feature::AutomaticActions)) {
-            probes.retain(|node, _| term.member.sessions.link(*node).is_some());
-            probe_round(&term, &mut probes).await;
-            let closed = probes.iter().filter(|(node, it)| closed_while_heard(&term, **node, it) >= closed_min(&term));
-            term.member.heartbeats.set_uncallable(closed.map(|(node, _)| *node).collect());
-            drain_closed(&term, &probes).await;
-        }
+        probes.retain(|node, _| term.member.sessions.link(*node).is_some());
+        probe_round(&term, &mut probes).await;
+        let closed = probes.iter().filter(|(node, it)| closed_while_heard(&term, **node, it) >= closed_min(&term));
+        term.member.heartbeats.set_uncallable(closed.map(|(node, _)| *node).collect());
+        drain_closed(&term, &probes).await;
     }
 }
 

@@ -13,7 +13,7 @@ use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt, StreamExt};
 use muster_dialect::timing::MISSED_BEATS;
-use muster_model::cluster::{Cluster, Feature, NOT_RESPONDING, Node};
+use muster_model::cluster::{Cluster, NOT_RESPONDING, Node};
 use muster_proto::durable::{LoseNode, Restraint, command};
 use muster_proto::wire::knocked::Answer;
 use tokio::time::sleep;
@@ -105,9 +105,6 @@ fn silence_of(term: &Term, node: u32) -> Duration {
 
 /// The nodes are asked so early that their answers are there when the last heartbeat is missed.
 fn suspects(term: &Term, cluster: &Cluster, limits: Limits) -> Vec<Suspect> {
-    if !Feature::JobRecovery.is_in(cluster.meta().feature_level) {
-        return Vec::new();
-    }
     let overdue = (limits.beat * MISSED_BEATS).saturating_sub(KNOCK).max(limits.beat * 3 / 2);
     let is_silent = |node: &Node| node.row.epoch != 0 && node.is_awake() && silence_of(term, node.index()) >= overdue;
     let mut silent = BTreeSet::new();

@@ -1,7 +1,7 @@
 //! Time: ends jobs whose limits or deadlines have passed, charges running jobs, brings reservations forward, and
 //! begins time slices. Apply checks each against cluster time.
 
-use muster_model::cluster::{Feature, TURNS_MAX};
+use muster_model::cluster::TURNS_MAX;
 use muster_proto::durable::{
     AdvanceReservations, AdvanceUsage, ExpireJobs, GiveTurns, NextOccurrence, PurgeRequests, command,
 };
@@ -46,7 +46,7 @@ pub(super) async fn run(term: Term) {
 /// Returns whether further jobs are due.
 async fn expire_jobs(term: &Term, awaited: &mut AwaitedNodes, now_ms: u64) -> bool {
     let expire = term.member.local.read(|cluster| {
-        let follows_election = awaited.follows_election() && cluster.has(Feature::EndsAtLimit);
+        let follows_election = awaited.follows_election();
         let is_silent = |node, due_ms| awaited.is_silent(term, cluster, node, due_ms, now_ms);
         ExpireJobs { sluids: cluster.due_unless_silent(now_ms, TOGETHER_MAX, is_silent), follows_election }
     });

@@ -1,6 +1,6 @@
 //! Records the result of a node's health check.
 
-use muster_model::cluster::{Feature, HEALTH_CHECK, Node};
+use muster_model::cluster::{HEALTH_CHECK, Node};
 use muster_proto::durable::{GpuHealth, RecordGpuHealth, RecordNodeHealth, command};
 use muster_proto::wire::{Heartbeat, KeyVerdict};
 
@@ -48,11 +48,9 @@ fn record(registered_node: &RegisteredNode, problem: &str) {
 /// fault is known when a job that it has ended releases the node.
 pub(super) async fn record_gpus(registered_node: &RegisteredNode, health: GpuHealth) {
     let RegisteredNode { member, node, epoch, .. } = registered_node;
-    let is_new = member.local.read(|cluster| {
-        let is_known = cluster.nodes.get(*node).is_none_or(|node| node.has_gpu_health(&health));
-        !is_known && Feature::JobRecovery.is_in(cluster.meta().feature_level)
-    });
-    if is_new {
+    let is_known =
+        member.local.read(|cluster| cluster.nodes.get(*node).is_none_or(|node| node.has_gpu_health(&health)));
+    if !is_known {
         let body = command::Body::RecordGpuHealth(RecordGpuHealth { node: *node, epoch: *epoch, health: Some(health) });
         // A lost proposal is repeated with the next heartbeat.
         let _ = member.proposer.enqueue(leader_command(body)).await;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use muster_channel::{CredentialError, Peer};
-use muster_model::cluster::{Feature, Outcome, WAS_DELETED};
+use muster_model::cluster::{Outcome, WAS_DELETED};
 use muster_proto::durable::{Channel, Command, Origin, RegisterNode, command};
 use muster_proto::wire::to_node::Body as NodeMessage;
 use muster_proto::wire::{CredentialNeeded, FromNode, Hello, Registered, SessionRefused, Signed, from_node};
@@ -77,19 +77,7 @@ pub(super) async fn register(
         let key = peer.certificate().filter(|_| controller.settings.home.is_some()).map(|(_, key)| key.to_vec());
         registration.node_key = key.unwrap_or_default().into();
         registration.silent_epoch = silent_epoch(&member, &registration.name);
-        let level = member.local.read(|cluster| cluster.meta().feature_level);
-        if !Feature::DynamicNodes.is_in(level) && !registration.dynamic_keys.is_empty() {
-            return Err(refused(&format!("-Z needs feature level {}", Feature::DynamicNodes.level()), true));
-        }
-        if !Feature::DaemonLabels.is_in(level) {
-            (registration.extra, registration.instance_id, registration.instance_type) = (None, None, None);
-        }
-        registration.silent_ms =
-            if Feature::CheckedCauses.is_in(level) { silent_ms(&member, &registration.name) } else { 0 };
-        if !Feature::ResumedSessions.is_in(level) {
-            registration.resume_key.clear();
-            registration.takes_any_lease = false;
-        }
+        registration.silent_ms = silent_ms(&member, &registration.name);
     }
     drop(signed);
     check_generation(&member, &hello)?;

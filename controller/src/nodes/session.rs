@@ -168,8 +168,7 @@ impl Session {
         }
     }
 
-    async fn on_report(&mut self, mut report: Report) -> Option<()> {
-        readings::limit_to_level(&self.registered_node, &mut report);
+    async fn on_report(&mut self, report: Report) -> Option<()> {
         let seq = report.seq;
         match report::command(report, self.registered_node.node, &self.registered_node.name) {
             Ok(command) => {

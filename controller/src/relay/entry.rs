@@ -20,8 +20,6 @@ use tonic::{Request, Response, Status, Streaming};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::peer_of;
 
-/// The first feature level whose programs accept relays. The level in force does not matter, because nothing is stored.
-const PROGRAM_LEVEL_MIN: u32 = 13;
 /// Relays in which the leader has seen no valid credential yet. One address gets at most half of them.
 const UNPROVEN_RELAYS_MAX: usize = 4_096;
 /// How long a relay waits for the result of an election: about as long as one takes.
@@ -66,7 +64,7 @@ impl RelayService {
         Self { controller, unproven: Shares::new(UNPROVEN_RELAYS_MAX, 0), connection: Mutex::default() }
     }
 
-    /// Sends the host's frames to the leader, and returns the leader's. `None`: `target` does not lead, or accepts no relay.
+    /// Sends the host's frames to the leader, and returns the leader's. `None`: `target` does not lead, or does not answer.
     async fn relay(
         &self,
         target: &RelayTarget,
@@ -76,7 +74,7 @@ impl RelayService {
         let member = self.controller.member()?;
         member.until_led(ELECTION).await;
         let leader = self.controller.other_leader()?;
-        if !is_target(&leader, target) || leader.feature_level < PROGRAM_LEVEL_MIN {
+        if !is_target(&leader, target) {
             return None;
         }
         let mut leadership = member.local.leadership_changes();

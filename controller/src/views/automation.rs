@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use muster_dialect::conf::Proof;
-use muster_model::cluster::{Cluster, Feature};
+use muster_model::cluster::Cluster;
 use muster_proto::durable::NodeBase;
 use muster_proto::wire::{LeaseTerms, ReplicaList};
 
@@ -11,9 +11,6 @@ use crate::context::ReplicaContext;
 
 /// Adds the decisions, and what has become of their nodes.
 pub(super) fn add_automation(list: &mut ReplicaList, member: &ReplicaContext, cluster: &Cluster) {
-    if !cluster.has(Feature::AutomaticActions) {
-        return;
-    }
     let row = cluster.automation();
     for node in row.decisions.iter().filter_map(|decision| cluster.nodes.by_name(&decision.suspicion.node)) {
         // A rule can judge a silent node long before it is marked as not responding.

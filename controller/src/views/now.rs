@@ -45,7 +45,7 @@ fn places(cluster: &Cluster, job: &Job) -> Vec<StepPlace> {
 pub(crate) fn step_now(member: &ReplicaContext, request: &WaitStep) -> StepNow {
     let WaitStep { sluid, step_id, attempt, .. } = *request;
     let Some(job) = member.local.read(|cluster| cluster.jobs.get(sluid).cloned()) else { return StepNow::default() };
-    // Each run numbers its steps from 0. Below level 13, the number of an attempt can be less than that of its run.
+    // Each run numbers its steps from 0. In older stored data, the number of an attempt can be less than that of its run.
     let is_live = job.live_attempt().is_some_and(|live| live.number == attempt);
     if attempt != 0 && attempt != job.run() && !is_live {
         return StepNow::default();

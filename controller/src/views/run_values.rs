@@ -1,6 +1,6 @@
 //! All that the display of a job and of its steps takes from the configuration (docs/adr/0096).
 //!
-//! Each value comes from the job's row. A job that waits has none, and neither has a row from below feature level 14 or from an
+//! Each value comes from the job's row. A job that waits has none, and neither has a row of older stored data or of an
 //! import: these follow the present configuration.
 
 use std::borrow::Cow;

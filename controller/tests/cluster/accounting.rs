@@ -1,7 +1,6 @@
 //! What `sacctmgr` asks: changes, what a change would do, and the list.
 
 use muster_controller::{Controller, Settings};
-use muster_model::cluster::Feature;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{
     AccountingChange, AddAccounts, AddUsers, AdminLevel, AssociationFilter, CancelJobs, ChangeAccounting, Coordinators,
@@ -157,21 +156,16 @@ async fn deleted_rows_are_listed_on_request_until_their_name_is_used_again() {
 }
 
 #[tokio::test]
-async fn an_account_outlives_its_association_only_from_its_level_on() {
-    let level = Feature::AccountsWithoutAssociation.level();
-    for (level, expected) in [(level - 1, &["root"][..]), (level, &["physics", "root"])] {
-        let settings = Settings { feature_level_max: Some(level), ..settings("a", &MemoryDisk::new(1), Vec::new()) };
-        let controller = start_with(settings).await;
-        found(&controller).await;
-        let root = client(0, &controller);
-        call(&root, request::Body::ChangeAccounting(physics_with_alice())).await;
-        let accounts = vec!["physics".to_owned()];
-        let filter = AssociationFilter { accounts, keeps_accounts: true, ..AssociationFilter::default() };
-        call(&root, change(Change::DeleteAccounts(filter))).await;
-        let listed = call(&root, request::Body::ListAccounting(ListAccounting::default())).await;
-        let reply::Body::Accounting(list) = listed else { panic!("no list") };
-        assert_eq!(list.accounts.iter().map(|row| &row.name).collect::<Vec<_>>(), expected);
-        assert!(list.associations.iter().flat_map(|it| &it.row).all(|row| row.account == "root"));
-        controller.stop().await;
-    }
+async fn an_account_outlives_its_association() {
+    let controller = one().await;
+    let root = client(0, &controller);
+    call(&root, request::Body::ChangeAccounting(physics_with_alice())).await;
+    let accounts = vec!["physics".to_owned()];
+    let filter = AssociationFilter { accounts, keeps_accounts: true, ..AssociationFilter::default() };
+    call(&root, change(Change::DeleteAccounts(filter))).await;
+    let listed = call(&root, request::Body::ListAccounting(ListAccounting::default())).await;
+    let reply::Body::Accounting(list) = listed else { panic!("no list") };
+    assert_eq!(list.accounts.iter().map(|row| &row.name).collect::<Vec<_>>(), ["physics", "root"]);
+    assert!(list.associations.iter().flat_map(|it| &it.row).all(|row| row.account == "root"));
+    controller.stop().await;
 }

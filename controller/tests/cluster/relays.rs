@@ -3,14 +3,12 @@
 use std::time::Duration;
 
 use muster_channel::{NoRoute, Platform, RelayFrames, Route, RouteFinder, dial_for_relays, seal};
-use muster_controller::{Controller, Settings};
 use muster_proto::wire::controller_client::ControllerClient;
 use muster_proto::wire::relay_end_client::RelayEndClient;
 use muster_proto::wire::{Claim, Hello, Ping, RaftFrame, Request, relay_frame, reply, request, to_node};
-use muster_raft_store::MemoryDisk;
 use prost::Message;
 
-use crate::stage::{ALICE, FakeNode, SLURM, credentials, found, one, registration, settings, soon, start, start_with};
+use crate::stage::{ALICE, FakeNode, SLURM, credentials, one, registration, soon};
 use crate::tls::Three;
 use crate::tls::authority::{Authority, load};
 
@@ -60,29 +58,6 @@ async fn the_leader_takes_an_origin_only_from_a_controller() {
     let channel = dial_for_relays(&Platform::real(), leader.replica_address(), Duration::from_secs(20));
     let refused = soon(RelayEndClient::new(channel).open(frames)).await.unwrap_err();
     assert_eq!((refused.code(), refused.message()), (tonic::Code::PermissionDenied, "unknown token"));
-}
-
-/// A leader whose program has this feature level, and its follower.
-async fn leader_of_level(level: u32) -> [Controller; 2] {
-    let settings = Settings { feature_level_max: Some(level), ..settings("a", &MemoryDisk::new(1), Vec::new()) };
-    let leader = start_with(settings).await;
-    found(&leader).await;
-    let follower = start("b", &MemoryDisk::new(2), vec![leader.client_address().to_owned()]).await;
-    soon(follower.until_member()).await;
-    let target = leader.digest().unwrap().0;
-    while follower.digest().unwrap().0 < target {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-    }
-    [leader, follower]
-}
-
-#[tokio::test]
-async fn a_leader_of_an_older_release_gets_no_relay() {
-    for (level, refusal) in [(12, Some(NoRoute::NotFound)), (13, None)] {
-        let [leader, follower] = leader_of_level(level).await;
-        let finder = finder(Platform::real(), vec![follower.client_address().to_owned()]);
-        assert_eq!(soon(finder.relayed(leader.client_address())).await.err(), refusal, "level {level}");
-    }
 }
 
 #[tokio::test]

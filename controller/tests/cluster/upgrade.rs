@@ -1,8 +1,10 @@
-//! A cluster with two versions of the program. The newer one supports feature level 2.
+//! A cluster with two versions of the program. The newer one supports one more feature level.
 
 use std::sync::Arc;
 
 use muster_controller::Controller;
+use muster_model::cluster::{FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN};
+use muster_proto::field_levels::NUMBERS_PER_LEVEL;
 use muster_proto::wire::{FinishUpgrade, ListReplicas, ReplicaList, Submit, reply, request};
 use muster_raft_store::MemoryDisk;
 
@@ -11,8 +13,8 @@ use crate::stage::{
 };
 
 const NAMES: [&str; 3] = ["a", "b", "c"];
-const OLD: u32 = 1;
-const NEW: u32 = 2;
+const OLD: u32 = FEATURE_LEVEL_MIN;
+const NEW: u32 = FEATURE_LEVEL_MAX;
 
 struct Site {
     disks: Vec<MemoryDisk>,
@@ -106,7 +108,10 @@ async fn versions_are_replaced_one_by_one_and_may_go_back_until_the_level_is_rai
     match soon(old).await {
         Err(why) => {
             let why = why.to_string();
-            assert!(why.contains("feature level 2") && why.ends_with("start the newer version again"), "{why}");
+            assert!(
+                why.contains(&format!("feature level {NEW}")) && why.ends_with("start the newer version again"),
+                "{why}"
+            );
         }
         Ok(old) => ends_for_the_level(old).await,
     }
@@ -126,8 +131,11 @@ async fn a_value_of_a_newer_level_stays_out_of_the_log() {
     let before = jobs(&alice).await.len();
     let mut request = batch("newer");
     let request::Body::Submit(Submit { spec: Some(spec), .. }) = &mut request else { panic!("no submit") };
-    spec.request.sharing = 4_000;
-    assert_eq!(refused(&alice, request).await.1, "this needs feature level 4: run \"muster upgrade status\"");
+    spec.request.sharing = i32::try_from(u64::from(NEW) * NUMBERS_PER_LEVEL).unwrap();
+    assert_eq!(
+        refused(&alice, request).await.1,
+        format!("this needs feature level {NEW}: run \"muster upgrade status\"")
+    );
     assert_eq!(jobs(&alice).await.len(), before);
     for controller in site.running {
         controller.stop().await;
@@ -138,8 +146,9 @@ async fn ends_for_the_level(old: Controller) {
     let why = soon(old.failed()).await;
     // It stops when it applies the entry, if the leader reaches it, or else when the leader
     // refuses it: it has a new address.
-    let entry = "feature level 2 is newer than this version";
-    assert!(why.contains(entry) || why.contains("the cluster is at feature level 2: version"), "{why}");
+    let entry = format!("feature level {NEW} is newer than this version");
+    let refusal = format!("the cluster is at feature level {NEW}: version");
+    assert!(why.contains(&entry) || why.contains(&refusal), "{why}");
     old.stop().await;
 }
 

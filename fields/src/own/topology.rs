@@ -60,11 +60,7 @@ impl Topology {
 
 /// The topologies in force. `config` is that of the files in the answer.
 pub fn topologies_in_force(config: &Config, answer: &ConfigText) -> Topologies {
-    if answer.reads_topology_yaml {
-        config.topologies().with_places(&answer.node_places)
-    } else {
-        config.conf_topologies()
-    }
+    config.topologies().with_places(&answer.node_places)
 }
 
 /// The nodes of all leaves of a switch, each once.

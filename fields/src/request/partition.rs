@@ -41,7 +41,7 @@ impl Exclusive {
     /// Call it after the other keys are set.
     pub fn set(self, update: &mut UpdatePartition, known: &[PartitionInfo]) {
         update.keys.insert("ExclusiveUser".to_owned(), if self == Self::User { "YES" } else { "NO" }.to_owned());
-        // This key needs a newer feature level than the other two.
+        // The key is stored only where it changes something.
         if self == Self::Topo || present(known, &update.name, "Exclusive").is_some() {
             update.keys.insert("Exclusive".to_owned(), if self == Self::Topo { "TOPO" } else { "NO" }.to_owned());
         }
@@ -113,7 +113,7 @@ impl Reader<'_> {
             "defaults/time" => self.number("DefaultTime", member)?,
             "grace_time" => self.number("GraceTime", member)?,
             "maximums/cpus_per_node" => self.number("MaxCPUsPerNode", member)?,
-            // The key needs a feature level, and clients send back the default that they have read.
+            // Clients send back the default that they have read, which is no change.
             "maximums/cpus_per_socket" => {
                 let limit = present(self.known, &self.update.name, "MaxCPUsPerSocket");
                 if !is_default(member.value) || limit.is_some_and(|it| it != "UNLIMITED") {
@@ -213,7 +213,7 @@ impl Reader<'_> {
             _ => DefaultBind::parse(&member.texts(self.warnings)?.join(",")),
         };
         let words = bind.ok_or_else(|| member.unsupported())?.to_string();
-        // A record that is sent back unchanged must not need a feature level.
+        // A record that is sent back unchanged must not store the key as a change.
         if present(self.known, &self.update.name, "CpuBind") != Some(words.as_str()) {
             self.set("CpuBind", &words);
         }

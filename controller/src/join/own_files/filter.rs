@@ -7,7 +7,6 @@ use muster_channel::outside::Lane;
 use muster_dialect::conf::directory_of;
 use muster_dialect::conf::extensions::JOB_SUBMIT;
 use muster_fields::own::doctor::CHANGED_FILTER_SUBJECT;
-use muster_model::cluster::Feature;
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::Reconfigure;
 use tokio::sync::{mpsc, oneshot};
@@ -122,7 +121,6 @@ async fn activate(requester: &Requester, path: &Path, base: Option<&str>, script
     {
         return Err(Obstacle::OldCopy(row.version));
     }
-    requester.check_changes_stay(Feature::FilterVersions)?;
     let request = Reconfigure {
         files: Some(with_script(&in_force.files, script)),
         base_version: in_force.version,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use muster_dialect::conf::BufferConf;
 use muster_dialect::conf::extensions::{BUFFER_CONF, BURST_BUFFER};
 use muster_fields::script::ScriptValue;
-use muster_model::cluster::{Cluster, Feature};
+use muster_model::cluster::Cluster;
 use muster_model::config::InForce;
 
 use crate::services::program::Programs;
@@ -20,7 +20,7 @@ pub(crate) struct BufferScript {
 impl BufferScript {
     /// `None`: the cluster has no burst buffers.
     pub(crate) fn in_force(cluster: &Cluster) -> Option<Self> {
-        let config = cluster.config().filter(|_| cluster.has(Feature::BurstBuffers))?;
+        let config = cluster.config()?;
         config.conf.extension(&BURST_BUFFER)?;
         let text = config.conf.extension(&BUFFER_CONF).map_or("", |file| &file.text);
         Some(Self { conf: BufferConf::parse(BUFFER_CONF.name, text).ok()?, config: config.clone() })

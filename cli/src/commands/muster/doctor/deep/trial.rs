@@ -21,8 +21,6 @@ use crate::request::new_config::parse_version;
 
 /// Nodes that are tested at the same time. Each has one `srun` on this host.
 const NODES_AT_ONCE: usize = 32;
-/// An older controller would drop the mark of a test job, which could then preempt others.
-const TEST_JOBS_LEVEL: u32 = 12;
 /// Long enough for an election.
 const ANSWER_WITHIN: Duration = Duration::from_secs(30);
 
@@ -52,9 +50,6 @@ pub(in super::super) async fn run(
     facts: &mut Facts,
     wait: Duration,
 ) -> Result<(), String> {
-    if facts.replicas.feature_level < TEST_JOBS_LEVEL {
-        return Err("it needs a finished upgrade: run \"muster upgrade check\"".into());
-    }
     let nodes = select(&facts.nodes, options)?;
     let version = ask(reach, request::Body::ShowConfig(Default::default())).await?;
     let list = ask(reach, request::Body::ListPartitions(ListPartitions::default())).await?;
