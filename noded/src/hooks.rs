@@ -180,7 +180,7 @@ impl HookContext<'_> {
             format!("{name} error")
         };
         let _turn = if self.hooks.is_serial { Some(TURN.lock().await) } else { None };
-        let ran = self.hooks.plugins.run(callback, prepare, &variables, limit).await;
+        let ran = self.hooks.plugins.run(callback, &variables, limit).await;
         ran.map_err(|why| failed("of SPANK plug-ins", why))?;
         for pattern in patterns {
             let copy = pattern.clone();

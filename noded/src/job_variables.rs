@@ -1,10 +1,9 @@
 //! From the orders of a leader to the variables of `muster_dialect::variables`.
 
 use muster_dialect::variables::{ArrayTask, Job, exclusive};
-use muster_model::cluster::Feature;
 use muster_proto::durable::{Exec, JobSpec, Sharing};
 use muster_proto::wire::AttemptFacts;
-use muster_spank::{Plugstack, Variables, parse_variables};
+use muster_spank::{Variables, parse_variables};
 
 /// The variables about a job, for the prolog, the epilog, the batch script and the tasks.
 pub(crate) fn job<'a>(spec: &'a JobSpec, facts: &'a AttemptFacts) -> Job<'a> {
@@ -44,11 +43,6 @@ pub(crate) fn job<'a>(spec: &'a JobSpec, facts: &'a AttemptFacts) -> Job<'a> {
             step: facts.array_step,
         }),
     }
-}
-
-/// Whether SPANK plug-ins run for a job. Below that level, other nodes of the job might not load them.
-pub(crate) fn has_plugins(facts: Option<&AttemptFacts>, plugstack: &Plugstack) -> bool {
-    facts.is_some_and(|facts| Feature::Spank.is_in(facts.feature_level)) && !plugstack.is_empty()
 }
 
 /// Their options and job control variables.

@@ -6,7 +6,6 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use muster_channel::outside::Lane;
-use muster_proto::wire::PrepareAttempt;
 use muster_spank::{Callback, Plugstack};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, BufReader};
 use tokio::process::{Child, ChildStderr};
@@ -16,7 +15,6 @@ use tracing::{Instrument, info, warn};
 use super::running::{Deadline, quiet, start, wait};
 use super::{STARTS_MAX, Variables};
 use crate::host::shortage;
-use crate::job_variables;
 
 /// For slurmd_exit.
 const EXIT_MAX: Duration = Duration::from_secs(5);
@@ -63,18 +61,11 @@ impl NodePlugins {
         }
     }
 
-    /// Runs the callback of a prolog or an epilog, if the job has plug-ins.
-    pub(super) async fn run(
-        &self,
-        callback: Callback,
-        prepare: &PrepareAttempt,
-        variables: &Variables,
-        limit: Duration,
-    ) -> Result<(), String> {
+    /// Runs the callback of a prolog or an epilog, if the node has plug-ins.
+    pub(super) async fn run(&self, callback: Callback, variables: &Variables, limit: Duration) -> Result<(), String> {
         let deadline = Deadline::after(limit);
-        let facts = prepare.facts.clone();
         let plugstack = self.plugstack.clone();
-        let has_plugins = move || job_variables::has_plugins(facts.as_ref(), &plugstack);
+        let has_plugins = move || !plugstack.is_empty();
         if !shortage::call(&PLUGINS, &self.plugstack.path, limit, has_plugins).await.map_err(|e| e.to_string())? {
             return Ok(());
         }

@@ -9,7 +9,6 @@ use anyhow::{Error, Result, bail};
 use muster_channel::outside::Lane;
 use muster_dialect::conf::{JobContainer, NamespaceScript};
 use muster_model::agent::AttemptKey;
-use muster_model::cluster::Feature;
 use muster_proto::wire::PrepareAttempt;
 use tracing::warn;
 
@@ -49,14 +48,12 @@ impl JobNamespace<'_> {
     }
 
     async fn try_create(&self) -> Result<()> {
-        let facts = self.prepare.facts.as_ref().filter(|facts| Feature::PrivateTmp.is_in(facts.feature_level));
-        let (Some(conf), Some(facts), Some(job)) = (&self.site.hooks.job_container, facts, &self.prepare.spec) else {
+        let (Some(conf), Some(facts), Some(job)) =
+            (&self.site.hooks.job_container, &self.prepare.facts, &self.prepare.spec)
+        else {
             return Ok(());
         };
         let conf = conf.clone().map_err(Error::msg)?;
-        if conf.is_from_yaml && !Feature::NamespaceYaml.is_in(facts.feature_level) {
-            return Ok(());
-        }
         for path in [self.context.spool.clone(), self.site.slurm_conf.into()] {
             let copy = conf.clone();
             // May wait: `in_base_path` runs it in its lane.

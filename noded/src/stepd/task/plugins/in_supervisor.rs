@@ -10,7 +10,6 @@ use nix::libc;
 
 use super::description::{describe, select_task};
 use super::messages::{log, take_messages};
-use crate::job_variables;
 use crate::step_protocol::messages::Launch;
 use crate::stepd::plan::Plan;
 use crate::stepd::task::opening;
@@ -45,7 +44,7 @@ impl Plugins {
     pub(crate) fn start(&self, launch: &Launch, plan: Option<&Plan>) -> Result<(), PluginError> {
         let plugstack =
             Plugstack { path: launch.plugstack.clone(), directories: launch.plugin_directories.clone(), fetched: None };
-        if !job_variables::has_plugins(launch.facts(), &plugstack) {
+        if plugstack.is_empty() {
             return Ok(());
         }
         if launch.confinement.as_ref().is_some_and(|it| it.contains_plugins) {
