@@ -147,9 +147,9 @@ impl Applier {
         let rows = self.state.rows.get().view()?;
         let Some(applied) = rows.applied()? else { return Ok(None) };
         let cluster = self.state.cluster.read().unwrap_or_else(PoisonError::into_inner);
-        let (digest, feature_level) = (cluster.digest(), cluster.meta().feature_level);
+        let digest = cluster.digest();
         let meta = snapshot_meta(&applied).map_err(failure)?;
-        let view = SnapshotView { rows, applied, digest, feature_level };
+        let view = SnapshotView { rows, applied, digest };
         Ok(Some(Snapshot { meta, snapshot: SnapshotData::View(view) }))
     }
 

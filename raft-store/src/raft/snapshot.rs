@@ -9,12 +9,12 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt};
-use muster_model::cluster::{Cluster, Feature, Table};
+use muster_model::cluster::{Cluster, Table};
 use muster_proto::format::FORMAT;
 
 use super::Vote;
 use super::convert::vote_record;
-use super::snapshot_reader::{COMPRESSED_CHUNKS, PLAIN_CHUNKS};
+use super::snapshot_reader::COMPRESSED_CHUNKS;
 use crate::encoding::{AppliedRecord, ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, seal_chunk};
 use crate::fault::Fault;
 use crate::identity::Identity;
@@ -40,8 +40,6 @@ pub(crate) struct SnapshotView {
     pub(crate) rows: Arc<dyn RowView>,
     pub(crate) applied: AppliedRecord,
     pub(crate) digest: u128,
-    /// The feature level in force at that index. Every program that may read these rows has it.
-    pub(crate) feature_level: u32,
 }
 
 /// New rows, which are durable, and the state that was loaded from them.
@@ -79,9 +77,8 @@ pub(super) struct Sender {
 impl Sender {
     /// `disk_bytes` is for the header.
     pub(super) fn new(view: SnapshotView, leader: &Vote, identity: &Identity, disk_bytes: u64) -> Sender {
-        let is_compressed = Feature::CompressedSnapshots.is_in(view.feature_level);
         let header = Header {
-            format: if is_compressed { COMPRESSED_CHUNKS } else { PLAIN_CHUNKS },
+            format: COMPRESSED_CHUNKS,
             cluster_id: identity.cluster_id.to_vec(),
             generation: identity.generation,
             vote: vote_record(leader),
@@ -110,7 +107,7 @@ impl Sender {
         };
         let mut chunk = SnapshotChunk::new(self.sequence, body);
         // An older program reads the header, and then says that it needs a newer version.
-        if self.header.format == COMPRESSED_CHUNKS && self.sequence > 0 {
+        if self.sequence > 0 {
             chunk = chunk.compress();
         }
         self.sequence += 1;

@@ -163,7 +163,6 @@ async fn a_row_larger_than_a_chunk_is_sent_in_parts() {
         rows: from.rows().view().unwrap(),
         applied: applied.clone(),
         digest: Cluster::new().digest(),
-        feature_level: FEATURE_LEVEL_MAX,
     };
     let identity = Identity { cluster_id: [1; 16], generation: 1, replica: 1, store_id: [1; 16], name: String::new() };
     let sizes = chunks(view(), &Vote::new_committed(1, 1), &identity, Fault::new()).map(|chunk| chunk.len());

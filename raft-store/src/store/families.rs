@@ -8,7 +8,7 @@ use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
-use muster_model::cluster::{Feature, Table};
+use muster_model::cluster::Table;
 use rocksdb::{BoundColumnFamily, ColumnFamilyDescriptor, Options};
 
 use super::failure;
@@ -18,17 +18,24 @@ use super::rocks_log::{Database, set_file_format};
 pub(super) type Family<'a> = Arc<BoundColumnFamily<'a>>;
 
 const MEMTABLE_BYTES: usize = 64 << 20;
-/// A store has the tables up to this feature level from its first start. Every program of format 2 knows them.
-pub(super) const CREATED_AT_START_LEVEL: u32 = Feature::Accounts.level();
+/// Tables that get their family with their first row, so that a store which this program refuses still opens in the
+/// release that has written it. A new table belongs here.
+const CREATED_WITH_FIRST_ROW: [Table; 5] =
+    [Table::Resources, Table::Feed, Table::PowerRules, Table::Trust, Table::Automation];
+
+/// The tables that a store has from its first start.
+pub(super) fn created_at_start() -> Vec<Table> {
+    Table::ALL.into_iter().filter(|table| !CREATED_WITH_FIRST_ROW.contains(table)).collect()
+}
 
 /// The names of the families that exist. None if there is no database.
 pub(super) fn existing(directory: &Path) -> Result<Vec<String>, rocksdb::Error> {
     if directory.join("CURRENT").exists() { Database::list_cf(&Options::default(), directory) } else { Ok(Vec::new()) }
 }
 
-/// The families to open: those that exist, known or not, and those of the tables up to `level`.
-pub(super) fn descriptors(directory: &Path, level: u32) -> Result<Vec<ColumnFamilyDescriptor>, rocksdb::Error> {
-    let tables = Table::ALL.into_iter().filter(|table| table.level() <= level).map(family_name);
+/// The families to open: those that exist, known or not, and those of `tables`.
+pub(super) fn descriptors(directory: &Path, tables: &[Table]) -> Result<Vec<ColumnFamilyDescriptor>, rocksdb::Error> {
+    let tables = tables.iter().copied().map(family_name);
     let mut names: BTreeSet<String> = tables.chain([rocksdb::DEFAULT_COLUMN_FAMILY_NAME]).map(str::to_owned).collect();
     names.extend(existing(directory)?);
     Ok(names.into_iter().map(|name| ColumnFamilyDescriptor::new(name, family_options())).collect())

@@ -17,7 +17,7 @@ use rocksdb::{
     DBRawIteratorWithThreadMode, ErrorKind, Options, ReadOptions, SnapshotWithThreadMode, WriteBatch, WriteOptions,
 };
 
-use super::families::{self, CREATED_AT_START_LEVEL, family, family_for_writing};
+use super::families::{self, family, family_for_writing};
 use super::flush_gate::FlushGate;
 use super::rocks_log::{BYTES_A_SYNC, Database, MEMTABLES, background_errors, open_error};
 use super::{KeyAndValue, RowFiles, RowView, RowVisitor, RowsSize, closed, end_of_prefix, failure};
@@ -45,12 +45,12 @@ pub(super) struct RocksRows {
 
 impl RocksRows {
     pub(super) fn open(directory: &Path, place: u64) -> Result<RocksRows, OpenError> {
-        RocksRows::open_with_tables(directory, place, CREATED_AT_START_LEVEL)
+        RocksRows::open_with_tables(directory, place, &families::created_at_start())
     }
 
-    /// Creates the tables up to the feature level `level`. The others are created with their first row.
-    pub(super) fn open_with_tables(directory: &Path, place: u64, level: u32) -> Result<RocksRows, OpenError> {
-        let families = families::descriptors(directory, level);
+    /// Creates `tables`. The others are created with their first row.
+    pub(super) fn open_with_tables(directory: &Path, place: u64, tables: &[Table]) -> Result<RocksRows, OpenError> {
+        let families = families::descriptors(directory, tables);
         RocksRows::of(
             directory,
             place,

@@ -1,7 +1,6 @@
 //! Snapshots as files, restores, and forced recovery.
 
 use futures::StreamExt;
-use muster_model::cluster::Feature;
 use muster_raft_store::{
     BackupError, Identity, MemoryDisk, OlderJobs, Options, Replica, SoleVoter, StoreKind, inspect, peek, recover,
     restore, survivor,
@@ -52,18 +51,9 @@ async fn a_snapshot_does_not_change_with_later_writes() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_snapshot_is_compressed_only_when_its_feature_level_is_in_force() {
-    let three = Three::found_at(Feature::CompressedSnapshots.level() - 1).await;
-    let leader = &three.replicas[&1];
-    for number in 0..50 {
-        write(leader, number).await.unwrap();
-    }
-    let plain = saved(leader).await;
-    leader.propose(raise_level()).await.unwrap();
-    let compressed = saved(leader).await;
-    let has_note = |file: &[u8]| file.windows(7).any(|text| text == b"note 42");
-    assert_eq!((has_note(&plain), has_note(&compressed)), (true, false));
-    assert!(compressed.len() < plain.len());
+async fn a_snapshot_is_compressed() {
+    let (_three, compressed) = three_and_snapshot().await;
+    assert!(!compressed.windows(7).any(|text| text == b"note 42"));
 
     let store = StoreKind::Memory(MemoryDisk::new(9));
     let restored = restore(&store, &compressed[..], &new_voter(), OlderJobs::Hold, |_| Ok(None)).unwrap();
