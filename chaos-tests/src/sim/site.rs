@@ -81,7 +81,7 @@ pub struct Shape {
     pub witnesses: bool,
     /// Whether replicas are added and removed, disks and clocks fail, slurm.conf is edited and programs are upgraded.
     pub changes: bool,
-    /// Whether there are accounts, limits and preemption. Not with `changes`: the older program has none.
+    /// Whether there are accounts, limits and preemption. Not with `changes`.
     pub accounts: bool,
     /// Whether the later faults last until the clients are done.
     pub bad_day: bool,

@@ -9,7 +9,7 @@ pub(super) async fn run(term: Term) {
     let mut followed = None;
     loop {
         tokio::time::sleep(term.controller.settings.timers.look_again).await;
-        let sources = term.member.local.read(|cluster| cluster.limit_sources());
+        let sources = Some(term.member.local.read(|cluster| cluster.limit_sources()));
         if sources != followed && follow(&term).await {
             followed = sources;
         }

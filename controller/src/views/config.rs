@@ -43,16 +43,15 @@ pub(crate) async fn config_text(
     let files = if gets_secrets(controller, member, caller) { &in_force.files } else { in_force.public_files() };
     let files = Some(files.clone());
     let runtime_changes = if caller.admin { member.local.read(Cluster::runtime_changes) } else { Vec::new() };
-    let places = member.local.read(Cluster::node_places);
-    let (reads_topology_yaml, node_places) = (places.is_some(), places.unwrap_or_default());
     Ok(ConfigText {
         keys,
         files,
         version: in_force.version,
         now_ms: member.now_ms(),
         runtime_changes,
-        reads_topology_yaml,
-        node_places,
+        // The commands of 0.6.0 read it.
+        reads_topology_yaml: true,
+        node_places: member.local.read(Cluster::node_places),
     })
 }
 

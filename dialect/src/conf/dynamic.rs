@@ -40,10 +40,9 @@ impl Config {
     }
 
     /// The nodes of a line, each with a line for it alone. `NodeName=DEFAULT` does not apply to them.
-    /// `later_keys` are refused, because the cluster's feature level is too low for them.
-    pub fn dynamic_nodes(&self, line: &NodeKeys, later_keys: &[&str]) -> Result<Vec<(NodeConf, NodeKeys)>, String> {
+    pub fn dynamic_nodes(&self, line: &NodeKeys) -> Result<Vec<(NodeConf, NodeKeys)>, String> {
         check_size(line.iter().map(|(key, value)| key.len() + value.len()).sum())?;
-        line.iter().try_for_each(|(key, value)| check_pair(key, value, later_keys))?;
+        line.iter().try_for_each(|(key, value)| check_pair(key, value))?;
         check_names(line.get("NodeName").ok_or("NodeName is missing")?)?;
         let around = Surroundings { slurmd_port: self.slurmd_port, gres_types: &self.gres_types };
         let mut nodes = Nodes::default();
@@ -74,14 +73,13 @@ fn check_size(bytes: usize) -> Result<(), String> {
     Ok(())
 }
 
-fn check_pair(key: &str, value: &str, later_keys: &[&str]) -> Result<(), String> {
+fn check_pair(key: &str, value: &str) -> Result<(), String> {
     match keys::NODE.iter().find(|known| known.name == key) {
         None => Err(format!("{} is not a key of a node", key.escape_debug())),
         Some(_) if value.contains(char::is_control) => Err(format!("{key} has a control character")),
         Some(known)
             if !matches!(known.support, Support::Acted)
                 || ONLY_IN_FILES.contains(&key)
-                || later_keys.contains(&key)
                 || (key == "State" && value.eq_ignore_ascii_case("EXTERNAL")) =>
         {
             Err(format!("{key}={value} is not supported by this version"))

@@ -19,7 +19,7 @@ impl Accounting {
     }
 
     /// How much of the cluster's part others use, by the last report. `used`: what the cluster's jobs have. It
-    /// counts for a report from before level 14.
+    /// counts for a stored report that lacks `used_at_report`.
     pub fn license_deficits(&self, used: &Licenses) -> Licenses {
         let deficit = |(name, row): (&String, &Arc<ResourceRow>)| {
             let own = row.used_at_report.or_else(|| used.get(name).copied()).unwrap_or(0);

@@ -70,9 +70,6 @@ impl Cluster {
         if batch.feature_level > self.understands() {
             return Outcome::Halt(format!("feature level {} is newer than this version", batch.feature_level));
         }
-        if let Some(refusal) = self.refuse_level(requirements(body).level) {
-            return refusal;
-        }
         let mut origin = command.origin.clone().unwrap_or_default();
         origin.admin |= self.has_rights(&origin, body);
         if let Err(refusal) = self.check_door(&origin, body) {
@@ -85,19 +82,18 @@ impl Cluster {
         outcome
     }
 
-    /// The refusal of a command that needs a newer feature level, or has a field that does. The leader must keep such a
+    /// The refusal of a command whose number, or that of a field, is of a newer feature level. The leader must keep such a
     /// command out of the log: an older controller would stop at it, or drop the field and store other rows.
     pub fn refuse_newer(&self, command: &Command) -> Option<Outcome> {
         if self.meta.feature_level >= self.understands() {
             return None;
         }
-        self.refuse_level(requirements(command.body.as_ref()?).level.max(command.level_of_fields()))
-    }
-
-    fn refuse_level(&self, needed: u32) -> Option<Outcome> {
-        let why = || format!("this needs feature level {needed}: run \"muster upgrade status\"");
-        let is_newer = needed > self.meta.feature_level && self.is_founded();
-        is_newer.then(|| Refusal::new(errno::ESLURM_NOT_SUPPORTED, why()).into())
+        let needed = command.level_of_fields();
+        if needed <= self.meta.feature_level || !self.is_founded() {
+            return None;
+        }
+        let why = format!("this needs feature level {needed}: run \"muster upgrade status\"");
+        Some(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why).into())
     }
 
     /// Whether the user may create and change reservations.
@@ -109,11 +105,6 @@ impl Cluster {
     pub fn may_update(&self, origin: &Origin, target: &muster_proto::durable::JobTarget) -> Option<bool> {
         let job = self.first_of_target(target)?;
         Some(self.may_control(origin, job) || self.has_rights(origin, &Body::UpdateJob(Default::default())))
-    }
-
-    /// Whether the user may cancel the jobs of all users.
-    pub fn may_cancel_all(&self, origin: &Origin) -> bool {
-        is_admin(origin) || self.has_rights(origin, &Body::CancelJobs(Default::default()))
     }
 
     /// An account administrator may do everything, an operator everything except what concerns the site itself.

@@ -8,8 +8,6 @@ use muster_dialect::errno;
 use muster_proto::durable::{CancelJobs, ChangeAccounting, JobSpec, PutReservation, RegisterNode, Request, StepSpec};
 
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
-use crate::cluster::tables::cluster::Cluster;
 
 /// The limit of one text or list.
 pub struct Bound<T: 'static> {
@@ -33,9 +31,7 @@ const HOSTS_BYTES_MAX: usize = 64 * 1024;
 /// One record.
 const JOB_BYTES_MAX: usize = 256 * 1024;
 /// Jobs that one job may wait for. So many fit into a record, with their text.
-const DEPENDENCY_TERMS_MAX: usize = 5_000;
-/// Jobs that one job may wait for in a cluster without `Feature::LongDependencyLists`.
-const FIRST_DEPENDENCY_TERMS_MAX: usize = 1_000;
+pub(crate) const DEPENDENCY_TERMS_MAX: usize = 5_000;
 /// The same, summed over all waiting jobs of one user. When a job ends, every dependency on it is checked.
 pub(crate) const USER_TERMS_MAX: u64 = 100_000;
 /// The submit line is only displayed, so a longer one is cut.
@@ -45,7 +41,6 @@ const MEAN_JOB_BYTES: u64 = 8 * 1024;
 /// The same limit for the largest sites, as every controller keeps the records in memory.
 const USER_BYTES_MAX: u64 = 1 << 30;
 
-const DEPENDENCY_LIST: &str = "dependency list";
 const PATH: &str = "PATH_MAX of Linux";
 const KEY: &str = "a name, kept in indexes";
 const SHOWN: &str = "written with each change of the job";
@@ -59,7 +54,7 @@ macro_rules! bound {
 }
 
 /// For a job, at submit and after each update.
-const JOB: &[Bound<JobSpec>] = &[
+pub(crate) const JOB: &[Bound<JobSpec>] = &[
     bound!("name", WORD_BYTES_MAX, KEY, |job| job.name.len()),
     bound!("account", WORD_BYTES_MAX, KEY, |job| job.policy.account.len()),
     bound!("QOS", WORD_BYTES_MAX, KEY, |job| job.policy.qos.len()),
@@ -88,7 +83,7 @@ const JOB: &[Bound<JobSpec>] = &[
     bound!("node list", HOSTS_BYTES_MAX, HOSTS, |job| job.request.required_nodes.len()),
     bound!("excluded node list", HOSTS_BYTES_MAX, HOSTS, |job| job.request.excluded_nodes.len()),
     bound!("generic resources", PATH_BYTES_MAX, EXPRESSION, |job| gres_bytes(&job.request)),
-    bound!(DEPENDENCY_LIST, DEPENDENCY_TERMS_MAX, "each is looked at when the job it names changes", |job| {
+    bound!("dependency list", DEPENDENCY_TERMS_MAX, "each is looked at when the job it names changes", |job| {
         job.dependency.as_ref().map_or(0, |dependency| dependency.terms.len())
     }),
     bound!("binding and frequency of GPUs", PATH_BYTES_MAX, SHOWN, |job| job
@@ -167,24 +162,6 @@ fn gres_bytes(request: &Request) -> usize {
 pub(crate) fn check<T>(bounds: &[Bound<T>], it: &T) -> Result<(), Refusal> {
     let over = bounds.iter().find(|bound| (bound.size)(it) > bound.max);
     over.map_or(Ok(()), |bound| Err(too_long(bound.what, (bound.size)(it), bound.max)))
-}
-
-impl Cluster {
-    pub(crate) fn dependency_terms_max(&self) -> usize {
-        if self.has(Feature::LongDependencyLists) { DEPENDENCY_TERMS_MAX } else { FIRST_DEPENDENCY_TERMS_MAX }
-    }
-
-    /// Checks a job against the limits of the cluster's feature level.
-    pub(crate) fn check_job_bounds(&self, spec: &JobSpec) -> Result<(), Refusal> {
-        for bound in JOB {
-            let max = if bound.what == DEPENDENCY_LIST { self.dependency_terms_max() } else { bound.max };
-            let size = (bound.size)(spec);
-            if size > max {
-                return Err(too_long(bound.what, size, max));
-            }
-        }
-        Ok(())
-    }
 }
 
 fn too_long(what: &str, size: usize, max: usize) -> Refusal {

@@ -26,12 +26,12 @@ impl From<SlurmError> for Refusal {
 }
 
 impl Refusal {
-    /// A refusal of a release up to feature level 11. Its text is stored, and must never change.
+    /// A refusal whose text is stored. Two releases apply one log, so the text must not change.
     pub(crate) fn new(error: SlurmError, message: impl Into<String>) -> Self {
         Self { error, message: message.into(), coded: None }
     }
 
-    /// A refusal that stores no sentence. The caller has checked a feature of level 12 or later.
+    /// A refusal that stores no sentence. Every new refusal is of this kind.
     pub(crate) fn coded(error: SlurmError, code: RefusalCode, values: impl IntoIterator<Item: ToString>) -> Self {
         let values = values.into_iter().map(|value| value.to_string()).collect();
         let coded = CodedRefusal { code: code.into(), values };

@@ -1,9 +1,6 @@
-//! What each command of the log requires: a kind of connection, rights, and a feature level.
+//! What each command of the log requires: a kind of connection, and rights.
 
 use muster_proto::durable::{AdminLevel, command::Body};
-
-use crate::cluster::feature::Feature;
-use crate::cluster::level::FIRST_LEVEL;
 
 /// The kind of connection from which a command may come.
 pub(super) enum CommandSource {
@@ -17,13 +14,11 @@ pub(super) struct Requirements {
     pub(super) source: CommandSource,
     /// The lowest `AdminLevel` with which a user has the rights of root in this command.
     pub(super) acts_as_root: AdminLevel,
-    /// The feature level that brought the command. A command whose behaviour changes checks the level itself.
-    pub(super) level: u32,
 }
 
 /// The `match` has no wildcard, so a new command does not compile until it has a line here.
 pub(super) fn requirements(body: &Body) -> Requirements {
-    let (source, acts_as_root, level) = match body {
+    let (source, acts_as_root) = match body {
         Body::CommitPlan(_)
         | Body::ExpireJobs(_)
         | Body::GiveTurns(_)
@@ -48,53 +43,52 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::AdvanceReboots(_)
         | Body::AdvancePower(_)
         | Body::ResetStatistics(_)
-        | Body::FinishOutbox(_) => (CommandSource::Leader, AdminLevel::Operator, FIRST_LEVEL),
-        Body::RecordFeatures(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::FeatureHelpers.level()),
-        Body::RecordReadings(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Energy.level()),
-        Body::RecordGpuHealth(_) | Body::EndHungJob(_) => {
-            (CommandSource::Leader, AdminLevel::Operator, Feature::JobRecovery.level())
-        }
-        Body::ActOnIdleGpus(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::JobProfiles.level()),
-        Body::SetAutomation(_) => (CommandSource::Client, AdminLevel::Operator, Feature::AutomaticActions.level()),
-        Body::RecordRestraint(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::AutomaticActions.level()),
-        Body::EndInactiveJob(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::InactiveLimit.level()),
-        Body::ThawAttempt(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::FrozenSteps.level()),
-        Body::ProveNodeDead(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::ProofOfDeath.level()),
-        Body::BeginStageIn(_) | Body::FinishBufferCall(_) => {
-            (CommandSource::Leader, AdminLevel::Operator, Feature::BurstBuffers.level())
-        }
-        Body::AdvanceFeed(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::CompletionFeed.level()),
-        Body::EditHistory(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Retention.level()),
-        Body::SetTimeBack(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::TimeSetBack.level()),
-        Body::ChooseAlternatives(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Alternatives.level()),
-        Body::FollowLimits(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::FollowedLimits.level()),
-        Body::ResumeNodes(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::ResumeAfter.level()),
-        Body::UpdatePowerExclusions(_) => {
-            (CommandSource::Client, AdminLevel::Administrator, Feature::PowerExclusions.level())
-        }
-        Body::SetPowerRule(_) | Body::DeletePowerRule(_) => {
-            (CommandSource::Client, AdminLevel::Operator, Feature::PowerBudgets.level())
-        }
-        Body::CreateNodes(_) | Body::DeleteNodes(_) => {
-            (CommandSource::Client, AdminLevel::Administrator, Feature::DynamicNodes.level())
-        }
-        Body::RevokeHost(_) | Body::EnterAuthorityStage(_) => {
-            (CommandSource::Client, AdminLevel::Administrator, Feature::KeyReplacement.level())
-        }
-        Body::RecordControllerKey(_) | Body::RestoreTrust(_) => {
-            (CommandSource::Leader, AdminLevel::Operator, Feature::KeyReplacement.level())
-        }
-        Body::AdvanceUsage(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Accounts.level()),
-        Body::AdvanceReservations(_) => (CommandSource::Leader, AdminLevel::Operator, Feature::Reservations.level()),
-        Body::RegisterNode(_)
-        | Body::AdoptAttempts(_)
-        | Body::RecordPrepared(_)
-        | Body::RecordRefused(_)
-        | Body::RecordStepStarted(_)
-        | Body::RecordStepExit(_)
-        | Body::RecordReleased(_)
-        | Body::RecordSignalled(_) => (CommandSource::Node, AdminLevel::Operator, FIRST_LEVEL),
-        Body::FoundCluster(_)
+        | Body::FinishOutbox(_)
+        | Body::RecordFeatures(_)
+        | Body::RecordReadings(_)
+        | Body::RecordGpuHealth(_)
+        | Body::EndHungJob(_)
+        | Body::ActOnIdleGpus(_)
+        | Body::RecordRestraint(_)
+        | Body::EndInactiveJob(_)
+        | Body::ThawAttempt(_)
+        | Body::ProveNodeDead(_)
+        | Body::BeginStageIn(_)
+        | Body::FinishBufferCall(_)
+        | Body::AdvanceFeed(_)
+        | Body::EditHistory(_)
+        | Body::SetTimeBack(_)
+        | Body::ChooseAlternatives(_)
+        | Body::FollowLimits(_)
+        | Body::ResumeNodes(_)
+        | Body::RecordControllerKey(_)
+        | Body::RestoreTrust(_)
+        | Body::AdvanceUsage(_)
+        | Body::AdvanceReservations(_) => (CommandSource::Leader, AdminLevel::Operator),
+        Body::SetAutomation(_)
+        | Body::SetPowerRule(_)
+        | Body::DeletePowerRule(_)
+        | Body::PutBlobChunk(_)
+        | Body::RecordAudit(_)
+        | Body::SubmitJob(_)
+        | Body::UpdateJob(_)
+        | Body::CancelJobs(_)
+        | Body::RequeueJob(_)
+        | Body::EndAllocation(_)
+        | Body::SuspendJob(_)
+        | Body::NotifyJob(_)
+        | Body::CreateStep(_)
+        | Body::SignalStep(_)
+        | Body::UpdateStep(_)
+        | Body::PutReservation(_)
+        | Body::DeleteReservation(_)
+        | Body::TopJobs(_) => (CommandSource::Client, AdminLevel::Operator),
+        Body::UpdatePowerExclusions(_)
+        | Body::CreateNodes(_)
+        | Body::DeleteNodes(_)
+        | Body::RevokeHost(_)
+        | Body::EnterAuthorityStage(_)
+        | Body::FoundCluster(_)
         | Body::ApplyConfig(_)
         | Body::RetireReplica(_)
         | Body::CreateJoinToken(_)
@@ -110,23 +104,16 @@ pub(super) fn requirements(body: &Body) -> Requirements {
         | Body::PutCrontab(_)
         | Body::RebootNodes(_)
         | Body::UpdateNode(_)
-        | Body::UpdatePartition(_) => (CommandSource::Client, AdminLevel::Administrator, FIRST_LEVEL),
-        Body::PutBlobChunk(_)
-        | Body::RecordAudit(_)
-        | Body::SubmitJob(_)
-        | Body::UpdateJob(_)
-        | Body::CancelJobs(_)
-        | Body::RequeueJob(_)
-        | Body::EndAllocation(_)
-        | Body::SuspendJob(_)
-        | Body::NotifyJob(_)
-        | Body::CreateStep(_)
-        | Body::SignalStep(_)
-        | Body::UpdateStep(_) => (CommandSource::Client, AdminLevel::Operator, FIRST_LEVEL),
-        Body::PutReservation(_) | Body::DeleteReservation(_) | Body::TopJobs(_) => {
-            (CommandSource::Client, AdminLevel::Operator, Feature::Reservations.level())
-        }
-        Body::ChangeAccounting(_) => (CommandSource::Client, AdminLevel::Administrator, Feature::Accounts.level()),
+        | Body::UpdatePartition(_)
+        | Body::ChangeAccounting(_) => (CommandSource::Client, AdminLevel::Administrator),
+        Body::RegisterNode(_)
+        | Body::AdoptAttempts(_)
+        | Body::RecordPrepared(_)
+        | Body::RecordRefused(_)
+        | Body::RecordStepStarted(_)
+        | Body::RecordStepExit(_)
+        | Body::RecordReleased(_)
+        | Body::RecordSignalled(_) => (CommandSource::Node, AdminLevel::Operator),
     };
-    Requirements { source, acts_as_root, level }
+    Requirements { source, acts_as_root }
 }

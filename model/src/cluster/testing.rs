@@ -119,11 +119,7 @@ impl Scene {
 
     /// With a fence.conf.
     pub(crate) fn up_fenced(conf: &str, fence: &str) -> Self {
-        Self::up_fenced_at(FEATURE_LEVEL_MAX, conf, fence)
-    }
-
-    pub(crate) fn up_fenced_at(feature_level: u32, conf: &str, fence: &str) -> Self {
-        let mut scene = Self::founded_at(feature_level, conf);
+        let mut scene = Self::with(conf);
         let mut files = files(conf);
         files.files.push(ConfigFile { path: "/etc/slurm/fence.conf".to_owned(), text: fence.to_owned() });
         let outcome = scene.client(0, Body::ApplyConfig(ApplyConfig { files: Some(files), ..Default::default() }));

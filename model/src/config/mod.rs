@@ -39,9 +39,9 @@ pub struct InForce {
     pub conf: Config,
     /// The settings that the model uses.
     pub settings: Settings,
-    /// Those of the files, whatever the feature level is.
+    /// The topologies of topology.yaml, or the one of topology.conf.
     pub(crate) topologies: Topologies,
-    /// helpers.conf, whatever the feature level is.
+    /// helpers.conf, if the site uses it.
     pub(crate) helpers: Option<FeatureHelpers>,
     /// Made once, because ten thousand nodes may ask for them.
     public_files: OnceLock<ConfigFiles>,
@@ -119,7 +119,7 @@ impl InForce {
             }
             if let Some(partition) = all.get_mut(&row.name) {
                 for (key, text) in &row.keys {
-                    let _ = partition.lay_over(&BTreeMap::from([(key.clone(), text.clone())]), known, &[]);
+                    let _ = partition.lay_over(&BTreeMap::from([(key.clone(), text.clone())]), known);
                 }
             }
         }

@@ -10,7 +10,7 @@ use muster_dialect::hostlist;
 #[derive(Clone, Copy)]
 pub(crate) struct NodeNames<'a> {
     pub(crate) indexes: &'a BTreeMap<String, u32>,
-    /// Has the node sets. `None`: the feature level allows none in these lists.
+    /// Has the node sets. `None`: no configuration is in force.
     pub(crate) sets: Option<&'a Config>,
     /// A stored list may name nodes that have left since.
     pub(crate) skips_unknown: bool,

@@ -14,20 +14,14 @@ use crate::config::{NodeNames, Partition, PreemptWords};
 
 impl Partition {
     /// Applies `keys` (in any case) to the partition. `Err`: Slurm's error for the first one that is not valid.
-    /// `too_new`: the keys that the feature level does not allow, in lower case.
     pub(crate) fn lay_over(
         &mut self,
         keys: &BTreeMap<String, String>,
         nodes: NodeNames,
-        too_new: &[&str],
     ) -> Result<(), (SlurmError, String)> {
         for (key, text) in keys {
             let lower = key.to_ascii_lowercase();
-            let changed = match lower.as_str() {
-                lower if too_new.contains(&lower) => Err(errno::ESLURM_NOT_SUPPORTED),
-                lower => self.change(lower, text, nodes),
-            };
-            changed.map_err(|error| (error, format!("{key}={text}")))?;
+            self.change(&lower, text, nodes).map_err(|error| (error, format!("{key}={text}")))?;
             self.overrides.insert(lower, text.clone());
         }
         Ok(())

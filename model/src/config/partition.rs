@@ -54,10 +54,6 @@ pub struct Partition {
     pub allow_qos: Option<Vec<String>>,
     /// `DenyQos`
     pub deny_qos: Vec<String>,
-    /// Whether these four lists name an account or a QOS in any case.
-    pub ignores_case: bool,
-    /// Whether an account in these lists stands for the accounts below it too. An `Allow` list then overrules a `Deny` list.
-    pub lists_sub_accounts: bool,
     /// `QOS`: its limits hold in this partition; empty: none.
     pub qos: String,
     /// `PriorityTier`
@@ -72,8 +68,6 @@ pub struct Partition {
     pub topology: String,
     /// `OverSubscribe`
     pub oversubscribe: OverSubscribe,
-    /// Whether the feature level lets its jobs share cores with those of other partitions.
-    pub shares_with_others: bool,
     /// `PreemptMode`. If it names no mode, that of the cluster holds.
     pub preempt_mode: PreemptWords,
     /// `GraceTime` of preempted jobs, seconds.
@@ -138,9 +132,6 @@ impl Partition {
             deny_accounts: conf.deny_accounts.clone(),
             allow_qos: only(&conf.allow_qos),
             deny_qos: conf.deny_qos.clone(),
-            ignores_case: false,
-            lists_sub_accounts: false,
-            shares_with_others: false,
             qos: conf.qos.clone().unwrap_or_default().to_lowercase(),
             priority_tier: conf.priority_tier,
             priority_job_factor: conf.priority_job_factor,
@@ -166,9 +157,9 @@ impl Partition {
         }
     }
 
-    /// Whether one of its lists of accounts or QOS has `name`.
-    pub(crate) fn lists(&self, list: &[String], name: &str) -> bool {
-        list.iter().any(|it| it == name || (self.ignores_case && it.to_lowercase() == name.to_lowercase()))
+    /// Whether one of its lists of accounts or QOS has `name`, in any case.
+    pub(crate) fn lists(list: &[String], name: &str) -> bool {
+        list.iter().any(|it| it == name || it.to_lowercase() == name.to_lowercase())
     }
 
     /// Whether `AllocNodes` names this host.
@@ -206,9 +197,6 @@ impl Partition {
             deny_accounts: Vec::new(),
             allow_qos: None,
             deny_qos: Vec::new(),
-            ignores_case: false,
-            lists_sub_accounts: false,
-            shares_with_others: false,
             qos: String::new(),
             priority_tier: 1,
             priority_job_factor: 1,

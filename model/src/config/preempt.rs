@@ -107,8 +107,6 @@ pub struct Preemption {
     pub strict_order: bool,
     /// `youngest_first`: the jobs that started last are preempted first.
     pub youngest_first: bool,
-    /// Whether the feature level has the further exemptions of Slurm 26.05.
-    pub has_exemptions: bool,
 }
 
 impl Preemption {
@@ -132,7 +130,6 @@ impl Preemption {
             sends_user_signal: has("send_user_signal"),
             strict_order: has("strict_order"),
             youngest_first: has("youngest_first"),
-            has_exemptions: false,
         }
     }
 

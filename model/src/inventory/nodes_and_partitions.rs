@@ -223,12 +223,8 @@ pub struct Inventory {
     pub(crate) are_trees_optional: bool,
     /// `TopologyParam=Dragonfly`
     pub(crate) is_dragonfly: bool,
-    /// A request for 0 of a license is no request, so its name need not exist.
-    pub(crate) ignores_zero_licenses: bool,
-    /// Whether the flag `Relative` of a QOS also scales its limits of minutes, and ends at 100 %.
-    pub(crate) scales_minutes: bool,
-    /// The user who may use every reservation, as root may. `None`: neither of them may.
-    pub(crate) slurm_user: Option<String>,
+    /// `SlurmUser`, who may use every reservation, as root may.
+    pub(crate) slurm_user: String,
     /// What jobs may wait for although the cluster lacks it.
     pub awaited: Awaited,
     /// `None`: no feature can change.
@@ -245,17 +241,17 @@ impl Inventory {
     /// The licenses that a job with this `--licenses` needs. `None`: the text is not valid.
     pub(crate) fn needed_licenses(&self, text: &str) -> Option<Licenses> {
         let mut asked = licenses::parse(text)?;
-        asked.retain(|_, count| *count != 0 || !self.ignores_zero_licenses);
+        // A request for 0 of a license is no request, so its name need not exist.
+        asked.retain(|_, count| *count != 0);
         Some(asked)
     }
 
     /// `nodes` are in the order of their index, each with its resources, and its active and inactive features.
-    /// `places` is `None` if the feature level allows only topology.conf.
     pub fn new(
         config: &InForce,
         nodes: impl Iterator<Item = (InventoryNode, NodeTotal, impl AsRef<str>, Vec<String>)>,
         partitions: impl Iterator<Item = Partition>,
-        places: Option<&NodePlaces>,
+        places: &NodePlaces,
     ) -> Self {
         let mut node_types = NodeTypes::default();
         let nodes: Vec<InventoryNode> = nodes
@@ -284,22 +280,18 @@ impl Inventory {
             tracked_tres: tracked_tres(&config.conf),
             max_tres: config.conf.priority.flags.iter().any(|flag| flag.starts_with("MAX_TRES")),
             sums_gres: config.conf.priority.flags.iter().any(|flag| flag == "MAX_TRES_GRES"),
-            layout: places
-                .map_or_else(|| config.conf.conf_topologies(), |it| config.topologies.clone().with_places(it)),
+            layout: config.topologies.clone().with_places(places),
             topologies: BTreeMap::new(),
             are_trees_optional: false,
             is_dragonfly: false,
-            ignores_zero_licenses: false,
-            scales_minutes: false,
-            slurm_user: None,
+            slurm_user: config.conf.slurm_user.clone(),
             awaited: Awaited::default(),
             helpers: None,
             external: Arc::default(),
             extras: Extras::default(),
             resolved: ResolvedLists::default(),
         };
-        let topologies =
-            inventory.layout.list.iter().filter_map(|it| Topology::of(it, &inventory.positions, places.is_some()));
+        let topologies = inventory.layout.list.iter().filter_map(|it| Topology::of(it, &inventory.positions));
         inventory.topologies = topologies.map(|it| (it.name.clone(), Arc::new(it))).collect();
         let totals = inventory.nodes.iter().map(|node| &inventory.node_types[node.node_type as usize].total);
         inventory.total = totals.map(Tres::from).sum();

@@ -14,8 +14,6 @@ pub struct Topology {
     pub(crate) levels: Vec<BTreeSet<Vec<usize>>>,
     /// For blocks, by level: a job with up to so many nodes must not use a higher level.
     pub(crate) block_sizes: Vec<u32>,
-    /// Whether the feature level has segments, limits the number of a job's blocks, and lets apply check the topology.
-    pub(crate) is_strict: bool,
     /// By leaf: the positions of its nodes, ascending.
     members: Vec<Vec<u32>>,
     /// By leaf: the switches from the top down to it, or the name of the block.
@@ -24,7 +22,7 @@ pub struct Topology {
 
 impl Topology {
     /// `None`: all nodes are equally close.
-    pub(super) fn of(named: &NamedTopology, positions: &BTreeMap<String, u32>, is_strict: bool) -> Option<Self> {
+    pub(super) fn of(named: &NamedTopology, positions: &BTreeMap<String, u32>) -> Option<Self> {
         let conf = &named.conf;
         let (mut topology, leaves): (Self, Vec<&Vec<String>>) = match named.kind {
             TopologyKind::Tree => (Self::tree(conf), conf.switches.iter().map(|switch| &switch.nodes).collect()),
@@ -41,16 +39,12 @@ impl Topology {
             .zip(&topology.leaf_of)
             .filter(|(_, leaf)| **leaf < leaves.len())
             .for_each(|(at, leaf)| members[*leaf].push(at));
-        Some(Self { name: named.name.clone(), is_strict, members, ..topology })
+        Some(Self { name: named.name.clone(), members, ..topology })
     }
 
     /// Whether some sets of these nodes cannot run a job together.
     pub(super) fn restricts(&self, positions: &[u32]) -> bool {
-        !self.block_sizes.is_empty()
-            || match self.is_strict {
-                true => !self.connects(positions.iter().copied()),
-                false => !self.connects(0..self.leaf_of.len() as u32),
-            }
+        self.has_block_rules() || !self.connects(positions.iter().copied())
     }
 
     /// Whether one switch is above all these nodes.
@@ -61,7 +55,7 @@ impl Topology {
 
     /// Whether jobs follow a `BlockRule`.
     pub(crate) fn has_block_rules(&self) -> bool {
-        self.is_strict && !self.block_sizes.is_empty()
+        !self.block_sizes.is_empty()
     }
 
     /// The leaf of the nodes that the topology does not name. It is the last one.

@@ -27,8 +27,8 @@ pub fn most_core_mates(rules: &Partition) -> u32 {
 }
 
 /// Whether jobs that share cores do so with those of other partitions too. Each partition then counts only its own jobs.
-pub(crate) fn shares_across(partition: &Partition, rules: PreemptRules<'_>) -> bool {
-    partition.shares_with_others && !rules.settings.is_on() && !rules.settings.words.gang
+pub(crate) fn shares_across(rules: PreemptRules<'_>) -> bool {
+    !rules.settings.is_on() && !rules.settings.words.gang
 }
 
 /// A job that has cores of the node.
@@ -73,7 +73,7 @@ impl Newcomer<'_> {
             match () {
                 () if self.suspends(&tenant) => {}
                 () if self.shares_with(&tenant) && self.has_partition_of(&tenant) => shared.add(&cores),
-                () if self.shares_with(&tenant) && shares_across(self.party.partition, self.rules) => {}
+                () if self.shares_with(&tenant) && shares_across(self.rules) => {}
                 () => closed.add(&cores),
             }
         }

@@ -66,14 +66,16 @@ impl Demand {
 
     /// The least demand with the CPUs and their memory that the job gets beyond its request, if it takes whole nodes.
     pub fn least_granted(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
-        let mut least = Self::least_with_granted_cpus(class, partition, inventory);
-        let request = in_partition(&class.request, partition, inventory);
-        if let Some(cpus) = Self::cpus_of_whole_node(class, partition, inventory)
-            && let Memory::PerCpu(mib) = memory(&request, Some(partition), inventory)
-        {
-            let on_node_mib = mib.saturating_mul(cpus).min(partition.least_node.1);
-            least.on_node.mem_mib = least.on_node.mem_mib.max(on_node_mib);
-            least.tres.mem_mib = least.tres.mem_mib.max(on_node_mib.saturating_mul(least.tres.nodes));
+        let mut least = Self::least(class, partition, inventory);
+        if let Some(cpus) = Self::cpus_of_whole_node(class, partition, inventory) {
+            least.on_node.cpus = least.on_node.cpus.max(cpus);
+            least.tres.cpus = least.tres.cpus.max(cpus * least.tres.nodes);
+            let request = in_partition(&class.request, partition, inventory);
+            if let Memory::PerCpu(mib) = memory(&request, Some(partition), inventory) {
+                let on_node_mib = mib.saturating_mul(cpus).min(partition.least_node.1);
+                least.on_node.mem_mib = least.on_node.mem_mib.max(on_node_mib);
+                least.tres.mem_mib = least.tres.mem_mib.max(on_node_mib.saturating_mul(least.tres.nodes));
+            }
         }
         if takes_whole_nodes(&class.request, &partition.rules, inventory.select) {
             least.of_whole_nodes = Some(Self::largest_node(partition, inventory).times(least.tres.nodes));
@@ -113,16 +115,6 @@ impl Demand {
             most.raise_to(&Tres::from(&inventory.node_types[*node_type as usize].total));
         }
         Tres { mem_mib: 0, ..most }
-    }
-
-    /// The least demand with the CPUs of whole nodes, but without their memory.
-    pub fn least_with_granted_cpus(class: &JobClass, partition: &InventoryPartition, inventory: &Inventory) -> Self {
-        let mut least = Self::least(class, partition, inventory);
-        if let Some(cpus) = Self::cpus_of_whole_node(class, partition, inventory) {
-            least.on_node.cpus = least.on_node.cpus.max(cpus);
-            least.tres.cpus = least.tres.cpus.max(cpus * least.tres.nodes);
-        }
-        least
     }
 
     /// Returns the CPUs that the job gets on the partition's smallest node, or `None` if it shares its nodes.

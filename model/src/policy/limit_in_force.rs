@@ -56,12 +56,12 @@ impl<'a> LimitCheck<'a> {
         for &(kind, part) in steps {
             for (resource, limit) in limits_of(&qos.limits, kind, part) {
                 if !is_set(found, kind, resource) {
-                    let scales_minutes = self.inventory.scales_minutes;
-                    let relative =
-                        resource.filter(|_| qos.has(QosFlag::Relative) && (scales_minutes || !is_time(kind)));
-                    let percent = if scales_minutes { limit.min(100) } else { limit };
-                    let limit =
-                        relative.map_or(limit, |name| self.total(owner, qos, name).saturating_mul(percent) / 100);
+                    let limit = match resource {
+                        Some(name) if qos.has(QosFlag::Relative) => {
+                            self.total(owner, qos, name).saturating_mul(limit.min(100)) / 100
+                        }
+                        _ => limit,
+                    };
                     let group = self.group_of(owner, qos, kind);
                     found.push(LimitInForce { level: Level::Qos, kind, resource, group, limit });
                 }

@@ -36,14 +36,14 @@ pub fn memory(request: &Request, partition: Option<&InventoryPartition>, invento
     if inventory.select_in(partition).memory { Memory::All } else { Memory::PerNode(0) }
 }
 
-/// Adds CPUs to the request until each has at most the smallest `MaxMemPerCPU` of `partitions`.
+/// Adds CPUs to the request until each has at most the partition's `MaxMemPerCPU`.
 ///
 /// With `--mem-per-cpu`, each task gets more CPUs and keeps its memory. With `--mem`, each node must have more CPUs.
-pub fn spread_memory(inventory: &Inventory, partitions: &[&str], request: &mut Request) {
-    let named = partitions.iter().filter_map(|name| inventory.partitions.get(*name));
-    let limited = named.filter(|partition| partition.max_memory.per_cpu_mib != 0);
-    let Some(partition) = limited.min_by_key(|partition| partition.max_memory.per_cpu_mib) else { return };
+pub(crate) fn spread_memory(inventory: &Inventory, partition: &InventoryPartition, request: &mut Request) {
     let max = partition.max_memory.per_cpu_mib;
+    if max == 0 {
+        return;
+    }
     match memory(request, Some(partition), inventory) {
         Memory::PerCpu(mib) if mib > max => {
             let times = mib.div_ceil(max);
@@ -124,7 +124,7 @@ mod tests {
     fn spread(flags: &str) -> (u32, u32, Option<u64>) {
         let inventory = World::of(&format!("{NODES}MaxMemPerCPU=100\n"), &[]).inventory;
         let mut request = testing::class(flags).request;
-        spread_memory(&inventory, &["debug"], &mut request);
+        spread_memory(&inventory, &inventory.partitions["debug"], &mut request);
         (request.cpus_per_task.max(1), request.min_cpus_per_node, request.mem_per_cpu_mib)
     }
 

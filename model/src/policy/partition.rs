@@ -66,33 +66,33 @@ pub fn admits_groups(groups: &[String], rules: &Partition) -> bool {
 
 /// Whether the account and the QOS may use the partition. Without accounting, jobs have no QOS.
 pub fn admits_account(class: &JobClass, rules: &Partition, accounting: &Accounting) -> Result<(), Denial> {
-    let has_account = |list: &[String]| lists_account(rules, list, &class.account, accounting);
-    if !passes(rules, rules.allow_accounts.as_deref(), &rules.deny_accounts, has_account) {
+    let has_account = |list: &[String]| lists_account(list, &class.account, accounting);
+    if !passes(rules.allow_accounts.as_deref(), &rules.deny_accounts, has_account) {
         return Err(Denial::Account);
     }
-    let has_qos = |list: &[String]| rules.lists(list, &class.qos);
-    if !class.qos.is_empty() && !passes(rules, rules.allow_qos.as_deref(), &rules.deny_qos, has_qos) {
+    let has_qos = |list: &[String]| Partition::lists(list, &class.qos);
+    if !class.qos.is_empty() && !passes(rules.allow_qos.as_deref(), &rules.deny_qos, has_qos) {
         return Err(Denial::Qos);
     }
     Ok(())
 }
 
 /// slurm.conf(5): beside a list of those that are allowed, the list of those that are denied does not count.
-fn passes(rules: &Partition, allowed: Option<&[String]>, denied: &[String], is_in: impl Fn(&[String]) -> bool) -> bool {
+fn passes(allowed: Option<&[String]>, denied: &[String], is_in: impl Fn(&[String]) -> bool) -> bool {
     match allowed {
-        Some(allowed) => is_in(allowed) && (rules.lists_sub_accounts || !is_in(denied)),
+        Some(allowed) => is_in(allowed),
         None => !is_in(denied),
     }
 }
 
 /// slurm.conf(5): an account in one of the partition's lists stands for the accounts below it too.
-fn lists_account(rules: &Partition, list: &[String], account: &str, accounting: &Accounting) -> bool {
+fn lists_account(list: &[String], account: &str, accounting: &Accounting) -> bool {
     if list.is_empty() {
         return false;
     }
-    let own = accounting.association(account, "", "").filter(|_| rules.lists_sub_accounts);
+    let own = accounting.association(account, "", "");
     let mut lineage = own.into_iter().flat_map(|own| accounting.lineage(own));
-    rules.lists(list, account) || lineage.any(|above| rules.lists(list, &above.row.account))
+    Partition::lists(list, account) || lineage.any(|above| Partition::lists(list, &above.row.account))
 }
 
 /// What Slurm shows instead of the reason if [`admits_account`] denies; else empty.
@@ -103,8 +103,8 @@ pub fn account_text(denial: Denial, class: &JobClass, rules: &Partition, account
         _ => return String::new(),
     };
     let has_own = |list: &[String]| match denial {
-        Denial::Account => lists_account(rules, list, own, accounting),
-        _ => rules.lists(list, own),
+        Denial::Account => lists_account(list, own, accounting),
+        _ => Partition::lists(list, own),
     };
     let why = match allowed {
         Some(allowed) if !has_own(allowed) => format!("{} allows {} not {own}", rules.name, allowed.join(",")),

@@ -61,7 +61,7 @@ fn changed_or<T: PartialEq>(old: T, new: T, asked: T) -> T {
 
 fn sized(mut request: Request, partition: &InventoryPartition, inventory: &Inventory) -> Request {
     size_by_gpus(&mut request, partition.gpu_defaults);
-    spread_memory(inventory, &[&partition.rules.name], &mut request);
+    spread_memory(inventory, partition, &mut request);
     widen_tasks(inventory, partition, &mut request);
     request
 }

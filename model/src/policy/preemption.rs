@@ -40,15 +40,15 @@ impl PreemptRules<'_> {
         let is_too_low = || !is_higher && (site.priority || self.words(waiting).priority);
         match own.mode.or(site.mode).unwrap_or_default() {
             _ if !may || is_exempt() || is_too_low() => PreemptMode::Off,
-            PreemptMode::Suspend if self.is_above(running, waiting) => PreemptMode::Off,
+            PreemptMode::Suspend if Self::is_above(running, waiting) => PreemptMode::Off,
             PreemptMode::Suspend if running.is_external => PreemptMode::Cancel,
             mode => mode,
         }
     }
 
     /// No QOS lets a job suspend one of a higher `PriorityTier`.
-    fn is_above(&self, running: Party<'_>, waiting: Party<'_>) -> bool {
-        self.settings.has_exemptions && running.partition.priority_tier > waiting.partition.priority_tier
+    fn is_above(running: Party<'_>, waiting: Party<'_>) -> bool {
+        running.partition.priority_tier > waiting.partition.priority_tier
     }
 
     /// Whether the priority of the waiting job decides which jobs it may preempt.
@@ -90,7 +90,6 @@ impl PreemptRules<'_> {
 
     /// From when on a job of this QOS and partition that started at `start_ms` may be preempted, ms.
     pub fn eligible_ms(&self, qos: &str, partition: &str, start_ms: u64) -> u64 {
-        let partition = if self.settings.has_exemptions { partition } else { "" };
         let own = self.accounting.qos_in_force(qos, partition).find_map(|qos| qos.row.preempt_exempt_s);
         start_ms + u64::from(own.unwrap_or(self.settings.exempt_s)) * 1_000
     }

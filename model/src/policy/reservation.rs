@@ -143,7 +143,7 @@ impl Reservation {
 }
 
 fn is_of_administrator(class: &JobClass, inventory: &Inventory) -> bool {
-    inventory.slurm_user.as_ref().is_some_and(|slurm_user| class.user == 0 || class.user_name == *slurm_user)
+    class.user == 0 || class.user_name == inventory.slurm_user
 }
 
 /// Whether a reservation names users, groups or accounts.

@@ -32,7 +32,7 @@ impl<'a> Stay<'a> {
         Self { reservation, now_ms, until_ms, yields_to_overlap: true }
     }
 
-    /// The same for apply. Only the scheduler minds `OVERLAP`, so that this rule needs no feature level.
+    /// Leaves out the rule of `OVERLAP`, which only the scheduler minds.
     pub(crate) fn in_apply(self) -> Self {
         Self { yields_to_overlap: false, ..self }
     }

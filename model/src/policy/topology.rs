@@ -43,7 +43,7 @@ pub(crate) fn follows_topology(request: &Request, partition: &InventoryPartition
 
 /// Whether these nodes may run the job together.
 pub(super) fn are_close(request: &Request, partition: &InventoryPartition, positions: &[u32]) -> bool {
-    match partition.topology.as_ref().filter(|it| it.is_strict && partition.is_divided && positions.len() > 1) {
+    match partition.topology.as_ref().filter(|_| partition.is_divided && positions.len() > 1) {
         Some(blocks) if blocks.has_block_rules() => {
             let rule = BlockRule::new(blocks, Segments::of(request), positions.len() as u32);
             rule.is_some_and(|rule| rule.has_room(positions.iter().copied()))

@@ -8,7 +8,7 @@ use muster_dialect::qos::QosFlag;
 use muster_proto::durable::Allocation;
 
 use crate::accounting::{Accounting, JobLoad, Loads, Owner, Usages};
-use crate::cluster::{Cluster, Feature, Job as Record};
+use crate::cluster::{Cluster, Job as Record};
 use crate::config::Preemption;
 use crate::inventory::{Inventory, InventoryPartition};
 use crate::policy::Denial;
@@ -30,7 +30,6 @@ pub(super) struct AccountRules {
     charged_s: u64,
     enforce: AccountingEnforce,
     preemption: Preemption,
-    het_jobs_preempt: bool,
 }
 
 impl AccountRules {
@@ -45,7 +44,6 @@ impl AccountRules {
             usages,
             enforce,
             preemption,
-            het_jobs_preempt: preemption.is_on() && cluster.has(Feature::HetJobsPreempt),
         }
     }
 
@@ -123,11 +121,6 @@ impl AccountLimits {
         let (old, new) = (self.preempt_rules(), PreemptRules { settings: new.preemption, accounting: &new.accounting });
         old.settings == new.settings
             && (std::ptr::eq(old.accounting, new.accounting) || old.preempting_qos().eq(new.preempting_qos()))
-    }
-
-    /// An older leader would take the claim of a component for that of a whole job, so this needs a feature level.
-    pub(super) fn het_jobs_preempt(&self) -> bool {
-        self.rules.het_jobs_preempt
     }
 
     pub(super) fn preempt_rules(&self) -> PreemptRules<'_> {

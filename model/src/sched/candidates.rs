@@ -77,7 +77,7 @@ impl<'s> RunningJobs<'s> {
                 let eligible_ms = rules.eligible_ms(&job.qos, &job.partition, job.start_ms);
                 match fate {
                     Fate::Waits if job.activity == Activity::Suspended => found.suspended.push(job),
-                    _ if eligible_ms > waiting.now_ms && (fate == Fate::Ends || rules.settings.has_exemptions) => {
+                    _ if eligible_ms > waiting.now_ms => {
                         found.more_at_ms = found.more_at_ms.into_iter().chain([eligible_ms]).min();
                     }
                     _ => ranked.push((rank, *job, fate)),

@@ -44,7 +44,7 @@ impl Contender<'_> {
         let request = &self.prepared.request;
         let is_for_one_user = running.user_exclusive || (request.user_exclusive && !request.whole);
         let is_of_other_user = running.user != self.prepared.class.user;
-        self.rules.settings.has_exemptions && is_for_one_user && is_of_other_user && !running.whole_nodes
+        is_for_one_user && is_of_other_user && !running.whole_nodes
     }
 
     pub(super) fn key(&self) -> ContenderKey {

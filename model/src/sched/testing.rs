@@ -70,7 +70,7 @@ impl World {
         });
         let all = std::iter::once("debug Nodes=ALL").chain(partitions.iter().copied());
         let partitions: Vec<Partition> = all.map(|text| partition(text, &index)).collect();
-        let inventory = Arc::new(Inventory::new(&config, nodes, partitions.into_iter(), Some(&BTreeMap::new())));
+        let inventory = Arc::new(Inventory::new(&config, nodes, partitions.into_iter(), &BTreeMap::new()));
         let (waiting, running, down, numbers) = Default::default();
         Self { inventory, now_ms: NOW_MS, waiting, running, down, numbers }
     }
@@ -210,9 +210,6 @@ fn partition(text: &str, index: &BTreeMap<String, u32>) -> Partition {
         max_cpus_per_node: number("MaxCPUsPerNode"),
         max_cpus_per_socket: None,
         consumes: None,
-        ignores_case: true,
-        lists_sub_accounts: true,
-        shares_with_others: true,
         alloc_nodes: None,
         alternate: String::new(),
         root_only: false,

@@ -64,7 +64,7 @@ fn line(flags: &Flags) -> NodeKeys {
 /// This node. A line of the files with its name counts instead of `--conf`.
 pub(super) fn node(config: &Config, flags: &Flags) -> Result<NodeConf> {
     host::count_as_sockets(sockets::unit(Some(config), &[], flags));
-    let nodes = config.dynamic_nodes(&line(flags), &[]).map_err(|why| anyhow!("-Z: {why}"))?;
+    let nodes = config.dynamic_nodes(&line(flags)).map_err(|why| anyhow!("-Z: {why}"))?;
     let [(node, _)] = &nodes[..] else { return Err(anyhow!("-N takes one name")) };
     Ok(config.node(&node.name).unwrap_or(node).clone())
 }

@@ -3,7 +3,6 @@
 use muster_dialect::conf::{Config, Proof};
 use muster_proto::durable::{FenceRow, FenceState, NodeBase, NodePhase};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::is_rebooting;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::Node;
@@ -121,10 +120,7 @@ impl Cluster {
 
     /// What counts as proof of death, from the configuration in force.
     pub fn proof_of_death(&self) -> Proof {
-        match self.fence_conf() {
-            Some(conf) if !conf.is_implied_beside_agents || self.has(Feature::WitnessesBesideAgents) => conf.proof,
-            Some(_) | None => Proof::Certain,
-        }
+        self.fence_conf().map_or(Proof::Certain, |conf| conf.proof)
     }
 
     /// Whether the leader will get proof of this node's death without an administrator.
@@ -135,7 +131,7 @@ impl Cluster {
 
     /// Whether nodes that have a freezer freeze their steps at the end of their leases, instead of killing them.
     pub fn freezes_steps(&self) -> bool {
-        self.has(Feature::FrozenSteps) && self.proof_of_death() == Proof::Witness
+        self.proof_of_death() == Proof::Witness
     }
 
     /// Whether the configuration gives nodes a freezer. One that cannot follow a mere default has none.

@@ -7,7 +7,6 @@ use std::sync::Arc;
 use muster_proto::durable::{NodeReading, RecordReadings};
 
 use crate::cluster::budget::RECORDS_AT_ONCE_MAX;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::Node;
 
@@ -17,9 +16,6 @@ const DEGREE_MS: u64 = 60_000;
 impl Cluster {
     /// As many of the `newest` readings as fit one command; those that have waited longest come first.
     pub fn readings_due(&self, newest: &BTreeMap<u32, Arc<NodeReading>>) -> Option<RecordReadings> {
-        if !self.has(Feature::Energy) {
-            return None;
-        }
         let all = self.nodes.iter().filter_map(|node| Some((node, reading_of(node, newest)?)));
         let mut due: Vec<_> = all.filter(|(node, reading)| is_news(node, reading)).collect();
         due.sort_by_cached_key(|(node, reading)| rank(node, reading));

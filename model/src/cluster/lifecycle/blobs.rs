@@ -13,7 +13,6 @@ use muster_proto::durable::{
 };
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::blobs::BlobKey;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -196,7 +195,7 @@ impl Cluster {
 
     /// The script and the environment of a job, as far as `AccountingStoreFlags` keeps them.
     pub fn kept_blobs(&self, spec: &JobSpec) -> [Option<BlobRef>; 2] {
-        let config = self.config().filter(|_| self.has(Feature::StoredScripts) && spec.kind() == JobKind::Batch);
+        let config = self.config().filter(|_| spec.kind() == JobKind::Batch);
         let flags = config.and_then(|config| config.conf.setting("AccountingStoreFlags")).map(ToString::to_string);
         let kept = |(flag, reference): (&str, &Option<BlobRef>)| {
             reference.as_ref().filter(|_| flags.as_ref().is_some_and(|flags| flags.contains(flag))).cloned()
@@ -217,10 +216,10 @@ impl Cluster {
     /// Whether a job that has ended while it waited keeps its script and environment for `scontrol requeue`.
     pub(crate) fn keeps_blobs_for_requeue(&self, job: &Job) -> bool {
         // An array has only one record whose tasks wait, and a crontab submits its own jobs.
-        let is_own_record = self.has(Feature::RequeuedArrays) && job.row.array_sluid == job.sluid();
+        let is_own_record = job.row.array_sluid == job.sluid();
         let can_come_back = (!job.is_array() || is_own_record) && !job.spec().cron;
         let stored = self.blobs.stored_by(job.spec().identity.uid).bytes;
-        self.has(Feature::CancelledKeepScripts) && can_come_back && stored <= self.stored_bytes_max() / ROOM_PARTS
+        can_come_back && stored <= self.stored_bytes_max() / ROOM_PARTS
     }
 
     /// Drops the script and environment of a job that was cancelled while it waited, so that a user who has

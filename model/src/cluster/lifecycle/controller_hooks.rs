@@ -5,7 +5,6 @@ use muster_dialect::{cpus_per_node, hook_variables, hostlist};
 use muster_proto::durable::{CallRow, ControllerProlog, EndCause, FinishCall, Sharing, call_row::Kind};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -59,9 +58,7 @@ impl Cluster {
             ..variables::Job::default()
         };
         let mut all = facts.for_hooks();
-        if self.has(Feature::ControllerHookVariables) {
-            all.extend([facts.run(), facts.terms()].concat());
-        }
+        all.extend([facts.run(), facts.terms()].concat());
         let exec = &spec.exec;
         all.extend(hook_variables::request([&exec.std_in, &exec.std_out, &exec.std_err], &spec.request.features));
         all
@@ -82,10 +79,8 @@ impl Cluster {
         };
         let wait_s = config.conf.scripts.epilog_timeout_s.map_or(0, u64::from).max(EPILOG_WAIT_S_MAX);
         self.call_hook(sluid, Kind::Epilog, "epilog_slurmctld");
-        if self.has(Feature::AwaitedEpilog) {
-            let until_ms = self.now_ms().saturating_add(wait_s * 1_000);
-            self.edit_attempt(sluid, |attempt| attempt.epilog_until_ms = until_ms);
-        }
+        let until_ms = self.now_ms().saturating_add(wait_s * 1_000);
+        self.edit_attempt(sluid, |attempt| attempt.epilog_until_ms = until_ms);
     }
 
     /// `EpilogSlurmctld` has ended, or has taken too long.

@@ -5,7 +5,6 @@ use muster_proto::durable::{CrontabRow, HoldKind, Identity, RepeatCronJobs};
 
 use crate::cluster::budget::RECORDS_AT_ONCE_MAX;
 use crate::cluster::command_result::{CommandResult, done};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 
@@ -42,7 +41,7 @@ impl Cluster {
             // The uid may have been given to somebody else.
             if begin_ms == 0 || command.identity.user_name != job.spec().identity.user_name {
                 disable_entry(&mut row, at);
-            } else if job.is_over() || (job.is_startable() && self.has(Feature::HoldLostResults)) {
+            } else if job.is_over() || job.is_startable() {
                 self.wait_for_next_run(sluid, begin_ms, &command.identity);
             }
             self.crontabs.put(row, &mut self.changed);

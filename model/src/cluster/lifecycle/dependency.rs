@@ -10,10 +10,9 @@ use muster_dialect::errno;
 use muster_dialect::state::Reason;
 use muster_proto::durable::{DependencyTerm, HoldKind, JobSpec, dependency_term::Kind};
 
-use crate::cluster::bounds::USER_TERMS_MAX;
+use crate::cluster::bounds::{DEPENDENCY_TERMS_MAX, USER_TERMS_MAX};
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::dependents::{CHANGING_TERMS_MAX, changes_by_itself, corresponds};
@@ -35,7 +34,7 @@ impl Cluster {
     /// any other dependency on it is satisfied.
     pub(crate) fn resolve_dependency(&self, spec: &mut JobSpec) -> Result<(), Refusal> {
         let Some(dependency) = &mut spec.dependency else { return Ok(()) };
-        if dependency.terms.len() > self.dependency_terms_max() {
+        if dependency.terms.len() > DEPENDENCY_TERMS_MAX {
             return Err(errno::ESLURM_DEPENDENCY.into());
         }
         for term in &mut dependency.terms {
@@ -50,7 +49,7 @@ impl Cluster {
                 self.require_own_job_id(term.job_id)?;
             }
             let needs_result = matches!(term.kind(), Kind::AfterOk | Kind::AfterNotOk);
-            if target.is_none() && needs_result && self.has(Feature::UnknownDependencyRefused) {
+            if target.is_none() && needs_result {
                 return Err(errno::ESLURM_DEPENDENCY.into());
             }
         }
@@ -180,8 +179,7 @@ impl Cluster {
         let site_kills = self.settings().is_some_and(|settings| settings.kill_invalid_depend);
         let kill = site_kills && !job.spec().outlasts_invalid_dependency;
         // After `requeuehold` its user can mend the dependency.
-        let is_spared =
-            self.has(Feature::CancelledKeepScripts) && job.row.restarts != 0 && job.row.hold() != HoldKind::None;
+        let is_spared = job.row.restarts != 0 && job.row.hold() != HoldKind::None;
         if state == DependencyState::Never && !terms_of(job.spec()).any(|term| term.failed) {
             self.send_mail(sluid, muster_dialect::mail::INVALID_DEPEND);
         }

@@ -11,9 +11,6 @@ use crate::cluster::tables::node::HEALTH_CHECK;
 impl Cluster {
     /// If the node stays in service, a job of another user can still drain it.
     pub(crate) fn drain_after_job(&mut self, index: u32, sluid: u64, kind: FaultKind, why: &str) {
-        if !self.has(Feature::AutomaticActions) {
-            return self.drain_by_itself(index, why);
-        }
         let Some((node, job)) = self.nodes.get(index).zip(self.jobs.get(sluid)) else { return };
         let cause = DrainCause { sluid, uid: job.spec().identity.uid, at_ms: self.now_ms() };
         let is_epilog = kind == FaultKind::Epilog && self.has(Feature::EveryFailedEpilog);
@@ -29,7 +26,7 @@ impl Cluster {
         if (node.row.drain && !is_temporary) || self.permit(suspicion) {
             self.drain_by_itself(index, why);
             self.edit_node(index, |row| row.fault_record.get_or_insert_default().drain_cause = Some(cause));
-        } else if kind == FaultKind::Launch && self.has(Feature::LaunchPauses) {
+        } else if kind == FaultKind::Launch {
             self.pause_launches(index, cause.uid);
         } else {
             self.avoid_node(sluid, index);

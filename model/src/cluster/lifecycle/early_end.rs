@@ -4,7 +4,6 @@
 use muster_proto::durable::{EarlyEnd, EndCause, early_end::Cause};
 
 use super::ending::Ending;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, is_ending};
 
@@ -14,9 +13,6 @@ impl Cluster {
         let runs = |job: &Job| job.live_attempt().is_some_and(|attempt| !is_ending(attempt));
         let running: Vec<u64> = self.jobs.components(job).filter(|it| runs(it)).map(|it| it.sluid()).collect();
         self.end_work(sluid, Ending::of(EndCause::Timeout));
-        if !self.has(Feature::EarlyEnds) {
-            return;
-        }
         // The end of one component may end the others, and a job that was preempted before stays preempted.
         for component in running {
             let attempt = self.jobs.get(component).and_then(|job| job.newest_attempt());

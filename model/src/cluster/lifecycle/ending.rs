@@ -14,7 +14,7 @@ use muster_proto::durable::{Attempt, EndCause, HoldKind, JobRow, JobSpec, NodePh
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
-use crate::cluster::tables::history::history_rows_naming;
+use crate::cluster::tables::history::history_rows_with_lists;
 use crate::cluster::tables::job::{Job, is_ending};
 use crate::cluster::tables::restart::is_expedited;
 
@@ -142,7 +142,7 @@ impl Cluster {
         self.settle_released_exit(sluid);
         self.close_interruption(sluid);
         self.judge_nodes(sluid);
-        // The feature level may have risen since the work ended.
+        // A stored run whose work has ended may still lack these values.
         self.store_run_end(sluid);
         let Some(job) = self.jobs.get(sluid).cloned() else { return };
         let newest = job.newest_attempt();
@@ -169,16 +169,15 @@ impl Cluster {
 
     /// `SchedulerParameters=requeue_delay`. As in Slurm, the job waits one second more.
     pub(crate) fn requeue_delay_ms(&self) -> u64 {
-        let config = self.config().filter(|_| self.has(Feature::RequeueDelay));
         let seconds =
-            config.and_then(|config| config.conf.scheduler_parameters.get("requeue_delay")?.parse::<u32>().ok());
+            self.config().and_then(|config| config.conf.scheduler_parameters.get("requeue_delay")?.parse::<u32>().ok());
         seconds.map_or(REQUEUE_DELAY_MS, |seconds| (u64::from(seconds) + 1) * 1_000)
     }
 
     /// An attempt has the number of its run. A run that has ended while it waited has had no attempt, so its number is left out.
     pub(crate) fn next_attempt_number(&self, job: &Job) -> u32 {
         let after_last = job.newest_attempt().map_or(0, |attempt| attempt.number) + 1;
-        if self.has(Feature::RunsAfterCancel) { after_last.max(job.run()) } else { after_last }
+        after_last.max(job.run())
     }
 
     /// Writes the history of an attempt, or of a job that was cancelled while it waited.
@@ -199,7 +198,7 @@ impl Cluster {
             // The feed has got the earlier sizes already.
             let JobRow { attempts, submit_ms, eligible_ms, .. } = job.at_size(job.size_count() - 1).row;
             let mut record = JobRow { attempts, submit_ms, eligible_ms, ..row.clone() };
-            if self.has(Feature::ProvisionalEnds) && job.spec().auto_resume {
+            if job.spec().auto_resume {
                 report_failure_as_requeue(&mut record);
             }
             self.add_to_feed(record);
@@ -210,7 +209,7 @@ impl Cluster {
         let kept = self.kept_blobs(job.spec());
         let (owner, now) = (job.spec().identity.uid, self.now_ms());
         kept.iter().flatten().for_each(|reference| self.blobs.keep(owner, reference, now, &mut self.changed));
-        let rows = history_rows_naming(row, attempt, kept, self.has(Feature::ShortListsInHistory));
+        let rows = history_rows_with_lists(row, attempt, kept);
         rows.into_iter().for_each(|row| self.changed.write_to_disk(row));
     }
 
@@ -232,8 +231,7 @@ impl Cluster {
         let now = self.now_ms();
         let Some(job) = self.jobs.get(sluid).cloned().filter(|job| job.state() == JobState::Pending) else { return };
         // The scheduler or the job's own command gives it up.
-        let is_given_up =
-            self.has(Feature::ImmediateFails) && job.spec().timing.immediate && job.row.attempts.is_empty();
+        let is_given_up = job.spec().timing.immediate && job.row.attempts.is_empty();
         self.settle_bad_exit(sluid);
         self.store_run_end(sluid);
         self.edit_job(sluid, |row| {

@@ -2,7 +2,6 @@
 
 use muster_dialect::conf::parameters::REQUEUE_ON_RESUME_FAILURE;
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 
@@ -20,6 +19,6 @@ impl Cluster {
 
     fn may_force_requeue(&self, job: &Job) -> bool {
         let has_begun = job.live_attempt().is_none_or(|attempt| attempt.start_ms != 0);
-        self.has(Feature::ForcedRequeue) && job.runs_script() && !has_begun
+        job.runs_script() && !has_begun
     }
 }

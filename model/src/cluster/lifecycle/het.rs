@@ -3,7 +3,6 @@
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::{Attempt, EndCause, JobKind};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, is_ending};
@@ -13,10 +12,8 @@ impl Cluster {
     pub(crate) fn end_work(&mut self, sluid: u64, ending: Ending) {
         let Some((job, attempt)) = self.placed(sluid).filter(|(_, attempt)| !is_ending(attempt)) else { return };
         // A victim that leaves within its grace time is preempted, whatever its exit status.
-        let is_victim = (1..=ending.at_ms.unwrap_or(u64::MAX)).contains(&attempt.preempted_ms)
-            && self.has(Feature::PreemptedInGraceTime);
-        let is_own_end = matches!(ending.cause, EndCause::Exited | EndCause::OutOfMemory)
-            || (ending.cause == EndCause::Timeout && self.has(Feature::PreemptedAtLimit));
+        let is_victim = (1..=ending.at_ms.unwrap_or(u64::MAX)).contains(&attempt.preempted_ms);
+        let is_own_end = matches!(ending.cause, EndCause::Exited | EndCause::OutOfMemory | EndCause::Timeout);
         let ending = match ending.cause {
             _ if is_own_end && is_victim && !ending.is_unknown => {
                 Ending { cause: EndCause::Preempted, requeue: attempt.preempt_requeues, ..ending }

@@ -5,7 +5,6 @@ use muster_proto::durable::adoption_row::Outcome;
 use muster_proto::durable::{Attempt, HoldKind, JobRow};
 
 use super::ending::{clear_plan, held_reason};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 const RAN_BEFORE: &str = "ran after the snapshot, held";
@@ -33,12 +32,9 @@ impl Cluster {
         components.collect()
     }
 
-    /// Feature level 5 noted the later run in the list of the restore.
+    /// In stored data, only the list of the restore may have the number of the later run.
     fn hold_as_listed(&mut self, sluid: u64) {
-        let noted = self
-            .adoptions
-            .get(&sluid)
-            .filter(|row| self.has(Feature::LostRunsListed) && row.outcome() == Outcome::Held);
+        let noted = self.adoptions.get(&sluid).filter(|row| row.outcome() == Outcome::Held);
         let Some((number, job)) = noted.map(|row| row.attempt).zip(self.jobs.get(sluid).cloned()) else { return };
         if job.row.lost_attempt == 0 && job.newest_attempt().is_some_and(|newest| newest.number < number) {
             if !job.spec().cron {
@@ -75,7 +71,7 @@ pub(crate) fn hold_as(row: &mut JobRow, kind: HoldKind) {
     if row.state != JobState::Pending.code() {
         return;
     }
-    // The history of a run that is being ended is not written yet. Runs have stored values from level 14 on.
+    // The history of a run that is being ended is not written yet. A run in older stored data has no stored values.
     if !row.requeue_pending || row.run_values.is_none() {
         row.eligible_ms = 0;
     }

@@ -7,7 +7,6 @@ use muster_dialect::state::JobState;
 use muster_proto::durable::JobSpec;
 
 use crate::accounting::{Owner, Qos};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::config::Partition;
@@ -25,9 +24,6 @@ impl Cluster {
 
     /// Gives the request of a waiting job the values that a new job would get.
     pub(crate) fn take_present_limits(&self, spec: &mut JobSpec) {
-        if !self.has(Feature::FollowedLimits) {
-            return;
-        }
         lift_limits(spec, self.qos_of(spec));
         let Some(limit) = self.followed_time_limit(spec, &JobClass::of(spec)) else { return };
         spec.timing.time_limit_s = Some(limit.seconds);
@@ -38,7 +34,7 @@ impl Cluster {
 
     /// Whether the job waits, and [`Cluster::take_present_limits`] would change it.
     pub(crate) fn is_outdated(&self, job: &Job) -> bool {
-        if !self.has(Feature::FollowedLimits) || !waits(job) {
+        if !waits(job) {
             return false;
         }
         let spec = job.spec();
@@ -72,11 +68,11 @@ impl Cluster {
     pub(crate) fn longest_allowed_s(&self, class: &JobClass, rules: &Partition) -> Option<u32> {
         let wall_s = u32::try_from(self.longest_time_s(class, rules)?).ok()?;
         let max_time_s = |rules: &Partition| rules.max_time_s.unwrap_or(UNLIMITED);
-        let most_s = match self.has(Feature::FollowedLimits) {
-            true if class.request.any_time_limit => UNLIMITED,
+        let most_s = if class.request.any_time_limit {
+            UNLIMITED
+        } else {
             // The job may start in any of its partitions, so the first one must not cut it short.
-            true => self.partitions_of(class).map(max_time_s).fold(max_time_s(rules), u32::max),
-            false => max_time_s(rules),
+            self.partitions_of(class).map(max_time_s).fold(max_time_s(rules), u32::max)
         };
         Some(wall_s.min(most_s))
     }
@@ -84,9 +80,6 @@ impl Cluster {
     fn longest_time_s(&self, class: &JobClass, rules: &Partition) -> Option<u64> {
         let (owner, check, inventory) = (Owner::of(class, &rules.name), self.limit_check(), self.borrow_inventory());
         let wall_s = check.wall_limit_s(&owner);
-        if !self.has(Feature::TimeFromLimits) {
-            return wall_s;
-        }
         let denies = owner.qos(&self.accounting).any(|qos| qos.has(QosFlag::DenyOnLimit));
         let least =
             inventory.partitions.get(&rules.name).filter(|_| denies).map(|it| Demand::least(class, it, inventory));

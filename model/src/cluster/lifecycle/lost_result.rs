@@ -5,7 +5,6 @@ use muster_proto::durable::adoption_row::Outcome;
 use muster_proto::durable::{AdoptionRow, Attempt, EndCause};
 
 use super::ending::Ending;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, began_ms};
 
@@ -16,7 +15,7 @@ impl Cluster {
     /// Ends a run of the snapshot at the time of the snapshot. `found` is its line in the list of the restore.
     pub(crate) fn end_without_result(&mut self, mut found: AdoptionRow) {
         let (sluid, failed) = (found.sluid, Ending::of(EndCause::NodeFail));
-        let Some(job) = self.jobs.get(sluid).cloned().filter(|_| self.has(Feature::HoldLostResults)) else {
+        let Some(job) = self.jobs.get(sluid).cloned() else {
             self.note_adoption(found);
             return self.end_work(sluid, failed);
         };

@@ -1,10 +1,8 @@
 //! Mails to users. They are rows of the outbox, which the leader sends.
 
-use muster_dialect::errno;
 use muster_proto::durable::Notify;
 
-use crate::cluster::command_result::{CommandResult, Refusal, done};
-use crate::cluster::feature::Feature;
+use crate::cluster::command_result::{CommandResult, done};
 use crate::cluster::tables::cluster::Cluster;
 
 /// Unsent mails of one user. Further ones are dropped.
@@ -37,34 +35,22 @@ fn is_address_with(text: &str, signs: &[u8]) -> bool {
     text.len() <= ADDRESSES_BYTES_MAX && text.split(',').all(is_one)
 }
 
-const ADDRESS_RULE: &str = "only letters, digits and . _ + @ - are allowed, and no + or - at the beginning";
-const MESSENGER_RULE: &str = "only letters, digits and . _ + @ - : # are allowed, and no + - or : at the beginning";
+const ADDRESS_RULE: &str = "only letters, digits and . _ + @ - : # are allowed, and no + - or : at the beginning";
+
+/// Whether a job's mails can be sent to `text`. Empty: to the job's user.
+pub(super) fn is_recipient(text: &str) -> bool {
+    text.is_empty() || is_address_or_messenger(text)
+}
+
+/// For the user of a new job that will get no mail; else empty. A job is accepted with any address.
+pub(crate) fn address_warning(notify: &Notify) -> String {
+    if notify.mail_types == 0 || is_recipient(&notify.mail_user) {
+        return String::new();
+    }
+    format!("warning: no mail is sent to {:?}: {ADDRESS_RULE}", notify.mail_user)
+}
 
 impl Cluster {
-    /// Whether the job's mails can be sent. Empty: to the job's user.
-    pub(super) fn is_recipient(&self, text: &str) -> bool {
-        text.is_empty() || is_address(text) || (self.has(Feature::MessengerAddresses) && is_address_or_messenger(text))
-    }
-
-    /// For the user of a new job that will get no mail; else empty.
-    pub(crate) fn address_warning(&self, notify: &Notify) -> String {
-        match notify.mail_types == 0 || self.is_recipient(&notify.mail_user) {
-            true => String::new(),
-            false if self.has(Feature::MessengerAddresses) => {
-                format!("warning: no mail is sent to {:?}: {MESSENGER_RULE}", notify.mail_user)
-            }
-            false => format!("warning: no mail is sent to {:?}: {ADDRESS_RULE}", notify.mail_user),
-        }
-    }
-
-    /// By the current rules, a job is taken with any address.
-    pub(crate) fn check_address(&self, text: &str) -> Result<(), Refusal> {
-        match self.has(Feature::AnyMailAddress) || self.is_recipient(text) {
-            true => Ok(()),
-            false => Err(Refusal::new(errno::SLURM_ERROR, format!("Invalid mail address {text:?}: {ADDRESS_RULE}"))),
-        }
-    }
-
     pub(crate) fn finish_outbox(&mut self, ids: &[u64]) -> CommandResult {
         for id in ids {
             self.outbox.remove(*id, &mut self.changed);

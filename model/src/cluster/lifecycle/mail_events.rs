@@ -5,8 +5,7 @@ use muster_dialect::mail::{ARRAY_TASKS, BEGIN, END, FAIL, IDLE_GPUS, REQUEUE, ST
 use muster_dialect::state::JobState;
 use muster_proto::durable::{ArrayMailRow, Interruption, MailFacts, OutboxRow};
 
-use crate::cluster::feature::Feature;
-use crate::cluster::lifecycle::mail::USER_MAILS_MAX;
+use crate::cluster::lifecycle::mail::{USER_MAILS_MAX, is_recipient};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 
@@ -22,7 +21,7 @@ impl Cluster {
             self.send_mail(sluid, TIME_LIMIT);
         }
         if job.row.array_sluid == 0 || job.spec().notify.mail_types & ARRAY_TASKS != 0 {
-            let wants_failure = job.spec().notify.mail_types & FAIL != 0 || !self.has(Feature::MailOnFailure);
+            let wants_failure = job.spec().notify.mail_types & FAIL != 0;
             return self.post(&job, if event == END && has_failed(&job) && wants_failure { FAIL } else { event }, None);
         }
         let known = self.array_mails.get(&job.row.array_sluid).copied();
@@ -73,8 +72,7 @@ impl Cluster {
 
     fn add_mail(&mut self, job: &Job, event: u32, array: Option<ArrayMailRow>, warning: String) {
         let (row, notify, user) = (&job.row, &job.spec().notify, &job.spec().identity);
-        let is_unsafe = self.has(Feature::AnyMailAddress) && !self.is_recipient(&notify.mail_user);
-        if is_unsafe || self.outbox.count_of(user.uid) >= USER_MAILS_MAX {
+        if !is_recipient(&notify.mail_user) || self.outbox.count_of(user.uid) >= USER_MAILS_MAX {
             return;
         }
         let now = self.now_ms();

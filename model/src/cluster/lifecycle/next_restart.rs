@@ -5,7 +5,6 @@
 
 use muster_proto::durable::{Attempt, FaultKind};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, is_ending};
 
@@ -57,10 +56,6 @@ impl Cluster {
         let requeues_max = self.config().map_or(0, |config| config.conf.max_batch_requeue);
         let before = job.row.recovery.as_deref();
         next.short_runs = before.map_or(0, |it| it.short_runs) + 1;
-        if !self.has(Feature::RestartPauses) {
-            next.is_held |= job.spec().auto_resume && next.short_runs > requeues_max;
-            return next;
-        }
 
         let is_followed = job.is_followed_by(interruption.kind(), now_ms);
         let is_own_failure = is_followed || !interruption.is_fault_of_node();

@@ -2,7 +2,6 @@
 
 use muster_proto::durable::{EndCause, NodePhase};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::lost_result::vanished;
 use crate::cluster::tables::cluster::Cluster;
@@ -59,14 +58,12 @@ impl Cluster {
             let allocated = attempt.allocation.iter().flat_map(|allocation| &allocation.nodes);
             return self.shrink_to(&job, &allocated.map(|share| share.node).filter(|node| *node != index).collect());
         }
-        if let Some(name) =
-            self.nodes.get(index).filter(|_| self.has(Feature::FailedNode)).map(|it| it.name().to_owned())
-        {
+        if let Some(name) = self.nodes.get(index).map(|it| it.name().to_owned()) {
             self.edit_job(sluid, |row| {
                 row.attempts.last_mut().into_iter().for_each(|it| it.failed_node.clone_from(&name))
             });
         }
-        if self.has(Feature::UnconfirmedRuns) && self.has_unreported_node(attempt) {
+        if self.has_unreported_node(attempt) {
             return self.end_without_result(vanished(&job, attempt));
         }
         self.blame_node(sluid, index);

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use muster_dialect::errno::{self, SlurmError};
 use muster_proto::durable::{NodeAllocation, ReservationFlag as Flag, ReservationRow, ReservedNode};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::is_ending;
 use crate::cluster::tables::node::Node;
@@ -40,12 +39,7 @@ impl Cluster {
     /// `Features=` of a reservation, which has no alternatives in square brackets.
     pub(crate) fn reserved_features(&self, row: &ReservationRow) -> Result<Constraint, SlurmError> {
         let constraint = Constraint::parse(&row.features).ok_or(errno::ESLURM_INVALID_FEATURE)?;
-        let counts_are_allowed = constraint.counts.is_empty() || self.has(Feature::ReservedFeatureCounts);
-        if counts_are_allowed && constraint.alternatives.is_empty() {
-            Ok(constraint)
-        } else {
-            Err(errno::ESLURM_INVALID_FEATURE)
-        }
+        if constraint.alternatives.is_empty() { Ok(constraint) } else { Err(errno::ESLURM_INVALID_FEATURE) }
     }
 
     pub(crate) fn has_active_features(&self, index: u32, features: &Features) -> bool {
@@ -150,7 +144,7 @@ impl Cluster {
     pub(crate) fn with_substitutes(&self, row: &ReservationRow) -> Option<Vec<ReservedNode>> {
         let fixed = [Flag::SpecNodes, Flag::StaticAlloc, Flag::AnyNodes].iter().any(|flag| has_flag(row, *flag));
         let asks_for_substitutes = has_flag(row, Flag::Replace) || has_flag(row, Flag::ReplaceDown);
-        let is_maintenance = has_flag(row, Flag::Maint) && self.has(Feature::MaintenanceKeepsNodes);
+        let is_maintenance = has_flag(row, Flag::Maint);
         let fixed = fixed || (is_maintenance && !asks_for_substitutes);
         let serves = |part: &ReservedNode| {
             let node = self.nodes.get(part.node).filter(|node| node.is_usable());
@@ -190,7 +184,7 @@ impl Cluster {
         let Some(topology) = inventory.partitions.get(&row.partition).and_then(|it| it.topology.as_ref()) else {
             return;
         };
-        if !self.has(Feature::SubstitutesInBlocks) || !topology.has_block_rules() {
+        if !topology.has_block_rules() {
             return;
         }
         let block = |index: u32| inventory.position_of(index).map_or(usize::MAX, |at| topology.leaf_of[at as usize]);

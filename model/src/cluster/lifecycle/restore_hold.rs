@@ -1,8 +1,8 @@
 //! A restored state lacks the newest cancellations and holds. So its jobs wait for a person before they start or restart
 //! (docs/adr/0092).
 //!
-//! This is an administrator's ordinary hold, which the rows of every feature level can express. Its description tells it
-//! from other holds, and any later hold or release replaces that.
+//! This is an administrator's ordinary hold. Its description tells it from other holds, and any later hold or release
+//! replaces that.
 
 use std::sync::Arc;
 

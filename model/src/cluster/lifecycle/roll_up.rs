@@ -13,9 +13,8 @@ use muster_proto::durable::{ReservationFlag, ReservationHolder, UsageSubject, us
 
 use super::periods::of_site;
 use super::reserved_time::of_record;
-use crate::accounting::{Period, ROOT, Span, Usage, local_day, month_of};
+use crate::accounting::{Period, Span, Usage, local_day, month_of};
 use crate::cluster::budget::RECORDS_AT_ONCE_MAX;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::records::reserved_time;
 use crate::resources::Tres;
@@ -123,16 +122,13 @@ impl Cluster {
         reserved.subtract(&self.periods.tres(hour, &of_record(Kind::ReservedUsed, record)));
         // Reservations may overlap each other, nodes that are down, and other jobs.
         let unused = self.at_most_idle(hour, reserved);
-        let mut time = self.records.get(record).and_then(reserved_time).cloned().unwrap_or_default();
+        let time = self.records.get(record).and_then(reserved_time).cloned().unwrap_or_default();
         let is_maintenance = time.flags.contains(&ReservationFlag::Maint.into());
         self.add_to_period(
             hour,
             &of_site(if is_maintenance { Kind::PlannedDown } else { Kind::InUse }),
             &of_tres(unused.clone()),
         );
-        if time.holders.is_empty() && !self.has(Feature::IdleTimeOfHolders) {
-            time.holders.push(ReservationHolder { account: ROOT.to_owned(), ..ReservationHolder::default() });
-        }
         let count = time.holders.len() as u64;
         for (at, ReservationHolder { account, user, .. }) in (0..).zip(time.holders) {
             let mut part = unused.clone();

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use muster_dialect::tres::TresName;
 use muster_proto::durable::{NodeShape, RunEnd, RunValues};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations};
 use crate::cluster::tables::run_values::{changed_request_values, is_gres_or_license, node_shape, request_values};
@@ -18,9 +17,6 @@ const MEASURED_GRES: [&str; 2] = ["gpumem", "gpuutil"];
 impl Cluster {
     /// The job has got its nodes.
     pub(crate) fn store_run_values(&mut self, sluid: u64) {
-        if !self.has(Feature::StoredRunValues) {
-            return;
-        }
         let Some(job) = self.jobs.get(sluid) else { return };
         let values = self.present_values(job);
         self.edit_job(sluid, |row| row.run_values = Some(values));
@@ -35,11 +31,8 @@ impl Cluster {
         self.edit_job(sluid, |row| row.run_values = Some(values));
     }
 
-    /// The run ends. A job that has waited, or has started below the feature's level, gets all its values now.
+    /// The run ends. A job that has waited, or whose stored run has no values, gets all of them now.
     pub(super) fn store_run_end(&mut self, sluid: u64) {
-        if !self.has(Feature::StoredRunValues) {
-            return;
-        }
         let Some(job) = self.jobs.get(sluid).filter(|job| job.run_end().is_none()) else { return };
         let (priorities, now_ms) = (self.priorities(), self.now_ms());
         let mut values = job.row.run_values.clone().unwrap_or_else(|| self.present_values(job));

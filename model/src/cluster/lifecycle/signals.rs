@@ -1,6 +1,6 @@
 //! Signals and notices on their way to a step. Each stays in the state until its nodes confirm it.
 //!
-//! Below feature level 4, the batch step exists only when the attempt runs. Signals for the script wait in the attempt
+//! In older stored data, a placed job has no batch step before its attempt runs. Signals for the script wait in the attempt
 //! until then.
 
 use muster_dialect::errno;

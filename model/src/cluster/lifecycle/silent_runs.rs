@@ -6,7 +6,6 @@
 
 use muster_proto::durable::{Attempt, EndCause, NodeRow, NodeSilence};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, has_returned, node_is_over};
@@ -17,7 +16,7 @@ const RETURN_MS: u64 = 60_000;
 impl Cluster {
     /// Records when the node was last heard. It is being marked as not responding.
     pub(crate) fn begin_silence(&mut self, index: u32, silent_ms: u64) {
-        if !self.has(Feature::SilentRuns) || silent_ms == 0 {
+        if silent_ms == 0 {
             return;
         }
         let silence = NodeSilence { since_ms: self.now_ms().saturating_sub(silent_ms), until_ms: 0 };
@@ -86,7 +85,7 @@ impl Cluster {
 
     /// The earliest time from `end_ms` on at which the attempt can have ended. `None`: now.
     pub(crate) fn late_end(&self, attempt: &Attempt, end_ms: u64) -> Option<u64> {
-        if !self.has(Feature::SilentRuns) || attempt.start_ms == 0 {
+        if attempt.start_ms == 0 {
             return None;
         }
         let end_ms = end_ms.max(attempt.start_ms).max(attempt.resumed_ms).max(self.charged_until_ms(attempt));

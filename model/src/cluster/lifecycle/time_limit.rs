@@ -7,7 +7,6 @@ use muster_dialect::timing::heartbeat_ms;
 use muster_proto::durable::EndCause;
 
 use super::ending::Ending;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::resources::UNLIMITED;
@@ -47,12 +46,12 @@ impl Cluster {
     /// Whether a signal at `at_ms` was that of the job's time limit.
     pub(crate) fn was_at_limit(&self, job: &Job, at_ms: u64) -> bool {
         let has_passed = |limit_ms: u64| at_ms.saturating_add(EARLY_MS_MAX) >= limit_ms;
-        self.has(Feature::EndsAtLimit) && !job.is_external() && self.ends_by_ms(job).is_some_and(has_passed)
+        !job.is_external() && self.ends_by_ms(job).is_some_and(has_passed)
     }
 
     /// The seconds in which the leader and the nodes notice a time limit are not charged.
     pub(super) fn date_timeout(&self, job: &Job, ending: Ending) -> Ending {
-        if ending.cause != EndCause::Timeout || !self.has(Feature::EndsAtLimit) {
+        if ending.cause != EndCause::Timeout {
             return ending;
         }
         let Some((limit_ms, attempt)) = self.ends_by_ms(job).zip(job.live_attempt()) else { return ending };

@@ -13,10 +13,9 @@ use std::collections::BTreeSet;
 
 use muster_proto::durable::{Attempt, NodeAllocation, Suspension};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations, can_wait, is_suspended, node_is_over};
-use crate::config::{PreemptMode, Preemption};
+use crate::config::PreemptMode;
 use crate::policy::cores::{CoreLoads, shares_across};
 use crate::policy::preemption::{Party, PreemptRules};
 use crate::resources::BitSet;
@@ -28,7 +27,6 @@ impl Cluster {
     /// The rules in force.
     pub fn preempt_rules(&self) -> PreemptRules<'_> {
         let settings = self.settings().map(|settings| settings.preemption).unwrap_or_default();
-        let settings = Preemption { has_exemptions: self.has(Feature::PreemptionExemptions), ..settings };
         PreemptRules { settings, accounting: &self.accounting }
     }
 
@@ -139,7 +137,7 @@ impl Cluster {
     }
 
     fn share_across_partitions(&self, own: Placed<'_>, other: Placed<'_>) -> bool {
-        let is_allowed = self.party(own.0).is_some_and(|it| shares_across(it.partition, self.preempt_rules()));
+        let is_allowed = self.party(own.0).is_some() && shares_across(self.preempt_rules());
         is_allowed && !is_same_partition(own, other) && run_together(own, other)
     }
 

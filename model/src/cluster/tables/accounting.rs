@@ -7,7 +7,6 @@ use muster_proto::durable::{AccountRow, AdminLevel, AssociationRow, QosRow, Reso
 use prost::Message;
 
 use crate::accounting::{Accounting, Group, NORMAL_QOS, ROOT, Usage};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::changes::{Row, Table};
 use crate::cluster::tables::cluster::Cluster;
@@ -48,9 +47,7 @@ impl Cluster {
             admin_level: AdminLevel::Administrator.into(),
             ..UserRow::default()
         });
-        let description =
-            if self.has(Feature::NormalQosDescription) { "Normal QOS default" } else { "normal qos default" };
-        let (name, description) = (NORMAL_QOS.to_owned(), description.to_owned());
+        let (name, description) = (NORMAL_QOS.to_owned(), "Normal QOS default".to_owned());
         first.put_qos(QosRow { qos: 1, name, description, ..QosRow::default() });
         for (association, user) in [(1, ""), (2, ROOT)] {
             let (account, user, shares) = (ROOT.to_owned(), user.to_owned(), 1);

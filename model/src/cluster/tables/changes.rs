@@ -2,9 +2,6 @@
 
 use thiserror::Error;
 
-use crate::cluster::feature::Feature;
-use crate::cluster::level::FIRST_LEVEL;
-
 /// The tables of the replicated state. Their numbers are durable: each key in a snapshot begins with one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
@@ -139,53 +136,6 @@ impl Table {
     /// The table with this number.
     pub fn of_number(number: u32) -> Option<Self> {
         Self::ALL.into_iter().find(|table| *table as u32 == number)
-    }
-
-    /// The feature level from which the table may have rows. A store gets a newer table with its first row, because an
-    /// older program may not open a store with a table that it does not know.
-    pub fn level(self) -> u32 {
-        match self {
-            Table::Meta
-            | Table::Config
-            | Table::Replicas
-            | Table::Nodes
-            | Table::Partitions
-            | Table::Jobs
-            | Table::Requests
-            | Table::Blobs
-            | Table::BlobBytes
-            | Table::History
-            | Table::Work
-            | Table::Outbox
-            | Table::Fences
-            | Table::Steps
-            | Table::StepProgress
-            | Table::StepHistory
-            | Table::HistoryIndex
-            | Table::Reservations
-            | Table::Accounts
-            | Table::Users
-            | Table::Associations
-            | Table::Qos
-            | Table::Usages
-            | Table::UsagePeriods
-            | Table::UsageReports
-            | Table::Records
-            | Table::JobAmendments
-            | Table::Audit
-            | Table::ImportedReports
-            | Table::Adoptions
-            | Table::Calls
-            | Table::ArrayMails
-            | Table::Triggers
-            | Table::Crontabs
-            | Table::JoinTokens => FIRST_LEVEL,
-            Table::Resources => Feature::LicenseServers.level(),
-            Table::Feed => Feature::CompletionFeed.level(),
-            Table::PowerRules => Feature::PowerBudgets.level(),
-            Table::Trust => Feature::KeyReplacement.level(),
-            Table::Automation => Feature::AutomaticActions.level(),
-        }
     }
 
     /// Whether the rows of this table are also in memory, and loaded at start.

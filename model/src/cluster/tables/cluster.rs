@@ -10,7 +10,6 @@ use muster_proto::durable::{
 };
 
 use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
-use crate::cluster::feature::Feature;
 use crate::cluster::level::FEATURE_LEVEL_MAX;
 use crate::cluster::tables::blobs::BlobTable;
 use crate::cluster::tables::calls::CallTable;
@@ -209,7 +208,7 @@ impl Cluster {
 
     /// Whether `--extra` chooses nodes.
     pub(crate) fn has_extra_constraints(&self) -> bool {
-        self.has(Feature::ExtraConstraints) && self.config().is_some_and(|it| it.conf.has_word(&EXTRA_CONSTRAINTS))
+        self.config().is_some_and(|it| it.conf.has_word(&EXTRA_CONSTRAINTS))
     }
 
     /// Called when the configuration, partitions or nodes have changed.
@@ -224,18 +223,16 @@ impl Cluster {
         let nodes = self.nodes.iter().filter(|node| !node.row.removed).map(|node| {
             let (index, name, weight) = (node.index(), node.name().to_owned(), node.weight());
             let mut total = node.total_for_jobs();
-            if self.has(Feature::AwaitedDevices) && node.awaits_devices() {
+            if node.awaits_devices() {
                 total = node.line.with_configured_devices(total);
             }
-            if self.has(Feature::SpecResources) && node.line.spec_cores != 0 {
+            if node.line.spec_cores != 0 {
                 total.system_cores = (0..node.total().cores).filter(|core| !total.has_core(*core)).collect();
             }
-            if self.has(Feature::CoreLimits) && node.line.restricted_cores_per_gpu != 0 {
+            if node.line.restricted_cores_per_gpu != 0 {
                 total.restrict_cores(node.line.restricted_cores_per_gpu);
             }
-            if self.has(Feature::UncountedGres) {
-                total.uncounted_gres = node.line.uncounted_gres(node.found_gres());
-            }
+            total.uncounted_gres = node.line.uncounted_gres(node.found_gres());
             (
                 InventoryNode { index, name, node_type: 0, weight },
                 total,
@@ -247,18 +244,11 @@ impl Cluster {
             config,
             nodes,
             self.partitions.iter().map(|partition| (**partition).clone()),
-            self.node_places().as_ref(),
+            &self.node_places(),
         );
-        if self.has(Feature::AwaitedNames) {
-            inventory.awaited = Awaited::of(&config.conf);
-        }
-        if self.has(Feature::TreeParameters) {
-            inventory.are_trees_optional = config.conf.has_word(&TOPO_OPTIONAL);
-            inventory.is_dragonfly = config.conf.has_word(&DRAGONFLY);
-        }
-        inventory.ignores_zero_licenses = self.has(Feature::ZeroLicenses);
-        inventory.scales_minutes = self.has(Feature::RelativeMinutes);
-        inventory.slurm_user = self.has(Feature::RootInReservations).then(|| config.conf.slurm_user.clone());
+        inventory.awaited = Awaited::of(&config.conf);
+        inventory.are_trees_optional = config.conf.has_word(&TOPO_OPTIONAL);
+        inventory.is_dragonfly = config.conf.has_word(&DRAGONFLY);
         inventory.helpers = self.feature_helpers().cloned();
         if self.has_extra_constraints() {
             let present = self.nodes.iter().filter(|node| !node.row.removed);

@@ -19,7 +19,7 @@ impl Cluster {
     }
 
     pub(crate) fn names_in_lists(&self) -> NodeNames<'_> {
-        let sets = self.in_force.as_ref().filter(|_| self.has(Feature::NodeSetsInLists)).map(|it| &it.conf);
+        let sets = self.in_force.as_ref().map(|it| &it.conf);
         NodeNames { indexes: self.nodes.indexes(), sets, skips_unknown: false }
     }
 
@@ -28,16 +28,12 @@ impl Cluster {
         nodes.map(|conf| (conf.name.clone(), self.node_line_of(conf))).collect()
     }
 
-    /// The line of a node of the configuration in force, at the cluster's feature level.
+    /// The line of a node of the configuration in force.
     pub(crate) fn node_line_of(&self, conf: &NodeConf) -> NodeLine {
         let mut line = NodeLine::of(conf);
-        if self.has(Feature::CpuSpecList) {
-            let takes_first = self.config().is_some_and(|it| it.conf.has_word(&SPEC_CORES_FIRST));
-            line.name_spec_cores(conf, takes_first);
-        }
-        if self.has(Feature::TypedShards) {
-            line.type_shards();
-        }
+        let takes_first = self.config().is_some_and(|it| it.conf.has_word(&SPEC_CORES_FIRST));
+        line.name_spec_cores(conf, takes_first);
+        line.type_shards();
         line
     }
 
@@ -59,7 +55,7 @@ impl Cluster {
         let Some(in_force) = &self.in_force else { return };
         let nodes = self.nodes.iter().filter(|node| !node.row.removed);
         let index_of = nodes.map(|node| (node.row.name.clone(), node.index())).collect();
-        self.partitions.rebuild(in_force, &index_of, self.meta.feature_level);
+        self.partitions.rebuild(in_force, &index_of);
         self.take_partition_qos();
     }
 
@@ -74,11 +70,10 @@ impl Cluster {
         self.has(Feature::SameDefaults) || self.meta.founded_level >= FOUNDED_WITH_THEM
     }
 
-    /// `Topology=` of the nodes that have it. `None`: the feature level allows only topology.conf.
-    pub fn node_places(&self) -> Option<NodePlaces> {
+    /// `Topology=` of the nodes that have it.
+    pub fn node_places(&self) -> NodePlaces {
         let nodes = self.nodes.iter().filter(|node| !node.row.removed);
-        let places = nodes.filter_map(|node| node.places().map(|places| (node.name().to_owned(), places.to_owned())));
-        self.has(Feature::Topologies).then(|| places.collect())
+        nodes.filter_map(|node| node.places().map(|places| (node.name().to_owned(), places.to_owned()))).collect()
     }
 
     /// Whether a job runs in this partition, or may start there.

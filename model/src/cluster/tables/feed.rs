@@ -3,7 +3,6 @@
 use muster_proto::durable::{FeedCounts, JobRow, JobSpec};
 use prost::Message;
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::{Row, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::history::{NOTE_BYTES_MAX, remembered};
@@ -24,14 +23,12 @@ impl Cluster {
 
     /// Whether each run that ends gets a record.
     pub fn has_feed(&self) -> bool {
-        self.has(Feature::CompletionFeed) && self.settings().is_some_and(|settings| settings.has_feed)
+        self.settings().is_some_and(|settings| settings.has_feed)
     }
 
     pub(crate) fn add_to_feed(&mut self, mut run: JobRow) {
         // The row has it, so that the id of a record is the same in each delivery, also across an upgrade.
-        if self.has(Feature::ClusterInRecordId) {
-            run.cluster_tag = self.meta.cluster_id.last_chunk().copied().map_or(0, u64::from_be_bytes);
-        }
+        run.cluster_tag = self.meta.cluster_id.last_chunk().copied().map_or(0, u64::from_be_bytes);
         let is_full = self.feed_backlog() >= FEED_BACKLOG_MAX;
         let counts = self.meta.feed.get_or_insert_default();
         if is_full {

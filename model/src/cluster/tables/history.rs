@@ -153,26 +153,28 @@ fn remembered_with_lists(mut spec: JobSpec) -> JobSpec {
     spec
 }
 
-/// The rows for a run that is over. `attempt` distinguishes the runs of a job.
-pub fn history_rows(job: JobRow, attempt: u32) -> Vec<Row> {
-    history_rows_naming(job, attempt, [None, None], false)
+/// The rows for a run that is over, without its lists, script and environment. `attempt` distinguishes the runs of a job.
+pub fn history_rows(mut job: JobRow, attempt: u32) -> Vec<Row> {
+    job.spec = job.spec.map(|spec| with_blobs(remembered(*spec), [None, None]));
+    indexed_rows(&job, attempt)
 }
 
-/// The same for a run whose script or environment is kept.
-pub(crate) fn history_rows_naming(
-    mut job: JobRow,
-    attempt: u32,
-    [script, environment]: [Option<BlobRef>; 2],
-    keeps_lists: bool,
-) -> Vec<Row> {
-    job.spec = job.spec.map(|spec| {
-        let mut spec = if keeps_lists { remembered_with_lists(*spec) } else { remembered(*spec) };
-        (spec.script, spec.exec.environment) = (script, environment);
-        Box::new(spec)
-    });
-    let key = [&history_key_prefix(&job)[..], &attempt.to_be_bytes()].concat();
+/// Like [`history_rows`], but the run keeps its short lists, and the script and the environment in `kept`.
+pub(crate) fn history_rows_with_lists(mut job: JobRow, attempt: u32, kept: [Option<BlobRef>; 2]) -> Vec<Row> {
+    job.spec = job.spec.map(|spec| with_blobs(remembered_with_lists(*spec), kept));
+    indexed_rows(&job, attempt)
+}
+
+fn with_blobs(mut spec: JobSpec, [script, environment]: [Option<BlobRef>; 2]) -> Box<JobSpec> {
+    spec.script = script;
+    spec.exec.environment = environment;
+    Box::new(spec)
+}
+
+fn indexed_rows(job: &JobRow, attempt: u32) -> Vec<Row> {
+    let key = [&history_key_prefix(job)[..], &attempt.to_be_bytes()].concat();
     let entry = |key| Row { table: Table::HistoryIndex, key, value: Some(Vec::new()) };
-    let mut rows: Vec<Row> = index_keys(&job, &key).into_iter().map(entry).collect();
+    let mut rows: Vec<Row> = index_keys(job, &key).into_iter().map(entry).collect();
     rows.push(Row { table: Table::History, key, value: Some(job.encode_to_vec()) });
     rows
 }
@@ -218,7 +220,7 @@ mod tests {
             ..JobSpec::default()
         };
         let job = JobRow { job_id: 1, spec: Some(Box::new(spec)), ..JobRow::default() };
-        let rows = history_rows_naming(job, 1, [None, None], true);
+        let rows = history_rows_with_lists(job, 1, [None, None]);
         let bytes: usize = rows.iter().map(|row| row.key.len() + row.value.as_ref().map_or(0, Vec::len)).sum();
         assert!(bytes < 2_000, "{bytes} bytes");
     }

@@ -6,7 +6,6 @@ use muster_proto::durable::{MetaRow, NodeRow, StepProgress, StepRecord};
 use prost::Message;
 
 use crate::accounting::Usage;
-use crate::cluster::level::FIRST_LEVEL;
 use crate::cluster::tables::changes::{Changes, Row, RowError, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -27,8 +26,6 @@ impl Cluster {
             self.changed.record(&row);
             changes.rows.push(row);
         }
-        let level = self.meta.feature_level.max(FIRST_LEVEL);
-        debug_assert!(changes.rows.iter().all(|row| row.table.level() <= level), "a row of a newer feature level");
         changes.events.append(&mut self.events);
     }
 

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use muster_dialect::state::Reason;
 
 use crate::accounting::{AgeQueue, JobLoad, Loads, Owner, Usages};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, began_ms};
 use crate::policy::Denial;
@@ -45,16 +44,13 @@ impl Cluster {
 
     /// The limits that hold now.
     pub fn limit_check(&self) -> LimitCheck<'_> {
-        let mut enforce = self.settings().map(|settings| settings.enforce_accounting).unwrap_or_default();
-        enforce.associations &= self.has(Feature::LostQos);
-        enforce.qos &= self.has(Feature::LostQos);
         LimitCheck {
             accounting: &self.accounting,
             inventory: self.borrow_inventory(),
             shares: &self.account_priorities().fair_shares,
             loads: &self.loads,
             usages: &self.usages,
-            enforce,
+            enforce: self.enforced(),
             charged_s: self.meta.usage_ms / 1_000,
             now_s: self.now_ms() / 1_000,
         }
@@ -63,18 +59,8 @@ impl Cluster {
     /// The limit of their association or QOS because of which jobs of the class wait. `None`: no limit keeps them.
     pub fn limit_reason(&self, class: &JobClass) -> Option<Reason> {
         let check = self.limit_check();
-        let least = if self.has(Feature::MinimumOfRanges) {
-            Demand::of_range
-        } else if self.has(Feature::WholeNodeMemory) {
-            Demand::least_granted
-        } else {
-            Demand::least_with_granted_cpus
-        };
         let denial = |name: &String| {
-            let mut demand = least(class, check.inventory.partitions.get(name)?, check.inventory);
-            if !self.has(Feature::MinimumOfWholeNodes) {
-                demand.of_whole_nodes = None;
-            }
+            let demand = Demand::of_range(class, check.inventory.partitions.get(name)?, check.inventory);
             check.may_start(&Owner::of(class, name), &demand).err()
         };
         // One partition without a denial is enough.

@@ -5,16 +5,13 @@ use std::borrow::Cow;
 use muster_dialect::conf::FeatureHelpers;
 use muster_proto::durable::{FeatureState, feature_state::Stage};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::Node;
 
 impl Cluster {
     /// helpers.conf, if it is in force.
     pub(crate) fn feature_helpers(&self) -> Option<&FeatureHelpers> {
-        let helpers = self.config()?.helpers.as_ref()?;
-        let needed = if helpers.has_includes { Feature::ExtensionIncludes } else { Feature::FeatureHelpers };
-        if self.has(needed) { Some(helpers) } else { None }
+        self.config()?.helpers.as_ref()
     }
 
     /// The features that a job can have activated on a node.

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use muster_dialect::hostlist;
 use muster_proto::durable::PartitionRow;
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::rows::Rows;
 use crate::config::{InForce, NodeNames, Partition};
@@ -69,27 +68,9 @@ impl PartitionTable {
     }
 
     /// `index_of`: the index of each configured node, by name.
-    pub(crate) fn rebuild(&mut self, in_force: &InForce, index_of: &BTreeMap<String, u32>, level: u32) {
-        // Below that level, a list with one unknown name does not count at all.
-        let sets = Feature::NodeSetsInLists.is_in(level).then_some(&in_force.conf);
-        let names = NodeNames { indexes: index_of, sets, skips_unknown: sets.is_some() };
+    pub(crate) fn rebuild(&mut self, in_force: &InForce, index_of: &BTreeMap<String, u32>) {
+        let names = NodeNames { indexes: index_of, sets: Some(&in_force.conf), skips_unknown: true };
         let partitions = in_force.partitions(names, self.changes.iter());
-        self.merged =
-            partitions.into_iter().map(|(name, partition)| (name, Arc::new(at_level(partition, level)))).collect();
+        self.merged = partitions.into_iter().map(|(name, partition)| (name, Arc::new(partition))).collect();
     }
-}
-
-fn at_level(mut partition: Partition, level: u32) -> Partition {
-    if !Feature::Topologies.is_in(level) {
-        (partition.exclusive_topo, partition.topology) = Default::default();
-    }
-    if !Feature::CoreLimits.is_in(level) {
-        partition.max_cpus_per_socket = None;
-    }
-    if !Feature::PartitionSelect.is_in(level) {
-        partition.consumes = None;
-    }
-    partition.shares_with_others = Feature::SharingAcrossPartitions.is_in(level);
-    partition.lists_sub_accounts = Feature::SubAccountsInLists.is_in(level);
-    Partition { ignores_case: Feature::PartitionListsIgnoreCase.is_in(level), ..partition }
 }

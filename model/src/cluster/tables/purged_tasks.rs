@@ -4,7 +4,6 @@
 use muster_dialect::state::JobState;
 use muster_proto::durable::{PurgedTasks, TaskRange};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::dependents::Progress;
 use crate::cluster::tables::job::Job;
@@ -41,9 +40,9 @@ impl Cluster {
         });
     }
 
-    /// The own record of the array of `job`, if the cluster keeps results there.
+    /// The own record of the array of `job`, which keeps the results of its purged tasks.
     fn record_with_results(&self, job: &Job) -> Option<&Job> {
-        if job.row.array_sluid == 0 || !self.has(Feature::ArrayResults) {
+        if job.row.array_sluid == 0 {
             return None;
         }
         self.jobs.get(job.row.array_sluid).map(|own| &**own)

@@ -90,7 +90,7 @@ pub fn settle(record: &mut StepRecord, job: &JobRow, attempt: &Attempt) {
     progress.set_state(StepState::Ended);
     let died = last.iter().any(|node| node.phase() == NodePhase::ProvenDead);
     let mut end_ms = last.iter().map(|node| node.since_ms).max().unwrap_or(0);
-    // The proof may come hours after the run's end. Rows from before level 14 show what they have always shown.
+    // The proof may come hours after the run's end. A stored run without values shows what it has always shown.
     if died && attempt.end_ms != 0 && job.run_values.is_some() {
         end_ms = end_ms.min(attempt.end_ms);
     }

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use muster_proto::durable::{BlobRef, StepProgress, StepRecord, StepSpec};
 use prost::Message;
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::{Event, Row, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::past_steps::StepKey;
@@ -76,9 +75,7 @@ impl Cluster {
         let Some(step) = job.steps_mut().remove(oldest) else { return };
         let key = StepKey { sluid, attempt, step: oldest };
         self.touch_step(key, &step);
-        if self.has(Feature::AllStepsKept) {
-            self.write_step_history(key, step);
-        }
+        self.write_step_history(key, step);
     }
 
     /// The job begins another run or is purged: its steps become past steps.

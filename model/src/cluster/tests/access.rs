@@ -1,4 +1,4 @@
-//! Who may run after a change of the accounts or QOS, and who may make that change. Below level 14, the older rules hold.
+//! Who may run after a change of the accounts or QOS, and who may make that change.
 
 use muster_dialect::state::Reason;
 use muster_proto::durable::accounting_change::Change;
@@ -16,8 +16,8 @@ use crate::sched::{Limits, Standing};
 const WITHOUT_ENFORCEMENT: &str = "AccountingStorageType=accounting_storage/slurmdbd\nDefMemPerCPU=100\n";
 
 /// alice in lattice, which is below physics and has the QOS fast. bob is an Operator.
-fn site_at_13(conf: &str) -> Scene {
-    let mut scene = Scene::up_at(13, conf);
+fn site(conf: &str) -> Scene {
+    let mut scene = Scene::up_with(conf);
     let (physics, lattice) = (account("physics", ""), account("lattice", "physics"));
     change(&mut scene, 0, [add_qos("fast"), physics, lattice, users("alice bob", "lattice")]).unwrap();
     give_fast(&mut scene, true);
@@ -53,26 +53,18 @@ fn next_starts(standing: &mut Standing, scene: &Scene) -> Vec<u64> {
 }
 
 #[test]
-fn an_allowed_account_admits_those_below_it_from_level_14() {
-    let mut scene = site_at_13(&with_debug(ENFORCED, "AllowAccounts=Physics"));
+fn an_allowed_account_admits_those_below_it() {
+    let mut scene = site(&with_debug(ENFORCED, "AllowAccounts=Physics"));
     let waits = scene.submit(job("alice", 1));
-    let mut standing = Standing::default();
-    assert_eq!(next_starts(&mut standing, &scene), []);
-    scene.raise_level();
-    assert_eq!(next_starts(&mut standing, &scene), [waits]);
     assert_eq!(schedule(&mut scene), [waits]);
 }
 
 #[test]
-fn a_denied_account_keeps_out_those_below_it_from_level_14() {
-    let mut scene = site_at_13(&with_debug(ENFORCED, "DenyAccounts=physics"));
-    let runs = scene.submit(job("alice", 1));
-    assert_eq!(schedule(&mut scene), [runs]);
-    scene.raise_level();
+fn a_denied_account_keeps_out_those_below_it() {
+    let mut scene = site(&with_debug(ENFORCED, "DenyAccounts=physics"));
     let waits = scene.submit(job("alice", 1));
     assert_eq!(schedule(&mut scene), []);
     assert_eq!(scene.place(waits, &[(1, 1)]), Err("the account may not use the partition".to_owned()));
-    assert!(scene.job(runs).live_attempt().is_some());
 
     let mut standing = Standing::of(&scene.cluster);
     change(&mut scene, 0, [modify_account("lattice", |it| it.parent = Some("root".to_owned()))]).unwrap();
@@ -110,21 +102,16 @@ fn a_job_waits_while_its_user_lacks_its_qos() {
 }
 
 #[test]
-fn a_lost_qos_holds_no_job_without_enforcement_or_below_level_14() {
+fn a_lost_qos_holds_no_job_without_enforcement() {
     let only_limits = ENFORCED.replace(",qos,safe", "");
-    for mut scene in [site_with(&format!("{only_limits}{CONF}")), site_at_13(&format!("{ENFORCED}{CONF}"))] {
-        let waits = scene.submit(with_qos(job("alice", 1), "fast"));
-        give_fast(&mut scene, false);
-        assert_eq!(schedule(&mut scene), [waits]);
-    }
+    let mut scene = site_with(&format!("{only_limits}{CONF}"));
+    let waits = scene.submit(with_qos(job("alice", 1), "fast"));
+    give_fast(&mut scene, false);
+    assert_eq!(schedule(&mut scene), [waits]);
 }
 
 #[test]
-fn a_qos_with_a_job_is_not_deleted_from_level_14() {
-    let mut scene = site_at_13(&format!("{ENFORCED}{CONF}"));
-    scene.submit(with_qos(job("alice", 1), "fast"));
-    assert!(change(&mut scene, 0, [delete_qos("fast")]).is_ok());
-
+fn a_qos_with_a_job_is_not_deleted() {
     let mut scene = site_with(&format!("{ENFORCED}{CONF}"));
     let waits = scene.submit(with_qos(job("alice", 1), "fast"));
     assert!(change(&mut scene, 0, [delete_qos("fast")]).unwrap_err().starts_with("7001"));
@@ -133,27 +120,20 @@ fn a_qos_with_a_job_is_not_deleted_from_level_14() {
 }
 
 #[test]
-fn an_operator_changes_no_qos_from_level_14() {
+fn an_operator_changes_no_qos() {
     let modify = Change::ModifyQos(ModifyQos { names: texts("fast"), settings: None });
-    for (is_raised, expected) in [(false, [true; 3]), (true, [false; 3])] {
-        let mut scene = site_at_13(&format!("{ENFORCED}{CONF}"));
-        if is_raised {
-            scene.raise_level();
-        }
-        let changes = [add_qos("own"), modify.clone(), delete_qos("fast")];
-        assert_eq!(changes.map(|it| change(&mut scene, BOB, [it]).is_ok()), expected);
-        assert!(change(&mut scene, BOB, [account("optics", "physics")]).is_ok());
-    }
+    let mut scene = site(&format!("{ENFORCED}{CONF}"));
+    let changes = [add_qos("own"), modify, delete_qos("fast")];
+    assert_eq!(changes.map(|it| change(&mut scene, BOB, [it]).is_ok()), [false; 3]);
+    assert!(change(&mut scene, BOB, [account("optics", "physics")]).is_ok());
 }
 
 #[test]
-fn an_allowed_account_is_not_denied_from_level_14() {
-    let mut scene = site_at_13(&format!("{ENFORCED}{CONF}"));
+fn an_allowed_account_is_not_denied() {
+    let mut scene = site(&format!("{ENFORCED}{CONF}"));
     let keys = ["allowaccounts", "denyaccounts"].map(|key| (key.to_owned(), "lattice".to_owned())).into();
     scene.client(0, Body::UpdatePartition(UpdatePartition { name: "debug".into(), keys, ..Default::default() }));
     let waits = scene.submit(job("alice", 1));
-    assert_eq!(schedule(&mut scene), []);
-    scene.raise_level();
     assert_eq!(schedule(&mut scene), [waits]);
 }
 
@@ -172,10 +152,8 @@ fn the_job_of_a_renamed_user_waits_until_the_user_has_an_association_again() {
 }
 
 #[test]
-fn a_partition_that_requires_a_reservation_refuses_other_jobs_from_level_14() {
-    let mut scene = site_at_13(&with_debug(ENFORCED, "ReqResv=YES"));
-    assert!(matches!(scene.try_submit(job("alice", 1)), Outcome::Done(_)));
-    scene.raise_level();
+fn a_partition_that_requires_a_reservation_refuses_other_jobs() {
+    let mut scene = site(&with_debug(ENFORCED, "ReqResv=YES"));
     assert!(matches!(scene.try_submit(job("alice", 1)), Outcome::Rejected(_)));
     let of_two = scene.submit(changed(job("alice", 1), |spec| spec.policy.partitions = "debug,short".to_owned()));
     assert_eq!(schedule(&mut scene), [of_two]);
@@ -199,23 +177,17 @@ fn a_relative_qos_scales_its_minutes_and_belongs_to_its_partition() {
 
 #[test]
 fn a_job_that_ends_changes_nothing_of_what_others_use_of_a_license() {
-    for (is_raised, free) in [(false, 2), (true, 4)] {
-        let mut scene = site_at_13(&format!("{ENFORCED}{CONF}"));
-        if is_raised {
-            scene.raise_level();
-        }
-        let of_cad = |how: How| ChangeResources { how: how.into(), licenses: texts("cad@flex"), ..Default::default() };
-        let add = ChangeResources { count: Some(4), allowed: Some(100), ..of_cad(How::Add) };
-        assert!(change(&mut scene, BOB, [Change::ChangeResources(add.clone())]).is_err());
-        change(&mut scene, 0, [Change::ChangeResources(add)]).unwrap();
-        let sluid = scene.submit(changed(job("alice", 1), |spec| spec.request.licenses = "cad@flex:2".to_owned()));
-        assert_eq!(schedule(&mut scene), [sluid]);
-        let report = Change::ChangeResources(ChangeResources { last_consumed: Some(2), ..of_cad(How::Modify) });
-        assert_eq!(change(&mut scene, BOB, [report.clone()]).is_ok(), is_raised, "an Operator");
-        change(&mut scene, 0, [report]).unwrap();
-        scene.prepare_all();
-        scene.exit(sluid, 0, BATCH, 0);
-        scene.released(sluid, 0);
-        assert_eq!(scene.reloaded().licenses_free().0["cad@flex"], free);
-    }
+    let mut scene = site(&format!("{ENFORCED}{CONF}"));
+    let of_cad = |how: How| ChangeResources { how: how.into(), licenses: texts("cad@flex"), ..Default::default() };
+    let add = ChangeResources { count: Some(4), allowed: Some(100), ..of_cad(How::Add) };
+    assert!(change(&mut scene, BOB, [Change::ChangeResources(add.clone())]).is_err());
+    change(&mut scene, 0, [Change::ChangeResources(add)]).unwrap();
+    let sluid = scene.submit(changed(job("alice", 1), |spec| spec.request.licenses = "cad@flex:2".to_owned()));
+    assert_eq!(schedule(&mut scene), [sluid]);
+    let report = Change::ChangeResources(ChangeResources { last_consumed: Some(2), ..of_cad(How::Modify) });
+    assert!(change(&mut scene, BOB, [report]).is_ok(), "an Operator");
+    scene.prepare_all();
+    scene.exit(sluid, 0, BATCH, 0);
+    scene.released(sluid, 0);
+    assert_eq!(scene.reloaded().licenses_free().0["cad@flex"], 4);
 }

@@ -38,7 +38,6 @@ pub(super) fn modify_account(name: &str, change: impl FnOnce(&mut ModifyAccounts
 /// physics with lattice below it, and alice, bob in lattice.
 pub(super) fn site() -> Scene {
     let mut scene = Scene::up_with(&format!("AccountingStorageType=accounting_storage/slurmdbd\n{CONF}"));
-    scene.raise_level();
     change(&mut scene, 0, [account("Physics", ""), account("lattice", "physics"), users("alice bob", "lattice")])
         .unwrap();
     scene
@@ -84,18 +83,6 @@ fn an_account_does_not_go_below_its_own_child() {
         assert!(change(&mut scene, 0, [below]).is_err());
         assert_eq!(*accounting(&scene), before);
     }
-}
-
-#[test]
-fn below_its_level_only_the_plan_refuses_a_move_below_a_child() {
-    let mut scene = Scene::up_at(11, &format!("AccountingStorageType=accounting_storage/slurmdbd\n{CONF}"));
-    change(&mut scene, 0, [account("physics", ""), account("lattice", "physics")]).unwrap();
-    let below = modify_account("physics", |it| it.parent = Some("lattice".to_owned()));
-    let command = ChangeAccounting { changes: vec![AccountingChange { change: Some(below.clone()) }] };
-    let refusal = scene.cluster.plan_accounting(&origin(0, Channel::Client), &command).unwrap_err();
-    assert_eq!(refusal.coded.unwrap().values[..2], ["lattice", "physics"]);
-    assert_eq!(change(&mut scene, 0, [below]), Ok(1));
-    assert!(accounting(&scene).is_within("physics", "lattice"));
 }
 
 #[test]

@@ -193,7 +193,6 @@ fn tasks_that_run_leave_their_array() {
 fn a_job_with_batch_features_goes_on_if_any_node_reports_its_script() {
     for (has_script, state) in [(true, "RUNNING"), (false, "COMPLETING")] {
         let mut scene = Scene::up();
-        scene.raise_level();
         let sluid = restore(&mut scene);
         let mut attempt = found(sluid, 50, "n[1,3]", 1);
         attempt.spec.as_mut().unwrap().request.options_mut().batch_features = "slow".into();
@@ -220,7 +219,6 @@ fn a_job_whose_first_node_never_reports_ends() {
 #[test]
 fn nothing_follows_from_a_lost_result_until_a_person_decides() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let with_mail =
         changed(batch(), |it| (it.requeue, it.notify.mail_types) = (Some(false), muster_dialect::mail::FAIL));
     let lost = scene.run(with_mail, &[(0, 1)]);
@@ -245,7 +243,6 @@ fn nothing_follows_from_a_lost_result_until_a_person_decides() {
 #[test]
 fn a_later_run_counts_although_the_first_one_is_not_over_yet() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let sluid = scene.run(batch(), &[(1, 1)]);
     requeue(&mut scene, sluid);
     restore(&mut scene);
@@ -273,7 +270,6 @@ fn a_later_run_of_one_component_holds_all_of_them() {
         [(0, true, [0, 1, 2]), (1, true, [2, 0, 1]), (0, false, [0, 2, 1]), (1, false, [1, 0, 2])]
     {
         let mut scene = Scene::up();
-        scene.raise_level();
         let first = scene.submit_het(batch(), vec![batch()]).unwrap();
         scene.place_het(first, &[(1, 1), (2, 1)]);
         scene.held(first, 1);
@@ -298,7 +294,6 @@ fn a_later_run_of_one_component_holds_all_of_them() {
 #[test]
 fn a_job_that_was_over_in_the_snapshot_does_not_repeat_the_number_of_a_later_run() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let sluid = scene.run(batch(), &[(1, 1)]);
     scene.exit(sluid, 1, BATCH, 0);
     scene.released(sluid, 1);
@@ -312,7 +307,6 @@ fn a_job_that_was_over_in_the_snapshot_does_not_repeat_the_number_of_a_later_run
 #[test]
 fn tasks_that_ran_after_the_snapshot_are_held_and_the_others_are_not() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let whole = scene.submit(array(1, 4, 0));
     let sluid = restore(&mut scene);
     let forgotten_tasks = [(sluid, 1), (sluid + 1, 3), (sluid + 2, 99)]
@@ -328,7 +322,6 @@ fn tasks_that_ran_after_the_snapshot_are_held_and_the_others_are_not() {
 #[test]
 fn an_allocation_without_a_result_decides_no_dependency() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let [awaited, alone] = [1, 2].map(|cores| scene.run(salloc(1), &[(0, cores)]));
     let (kind, job_id) = (Kind::AfterNotOk.into(), scene.job(awaited).row.job_id);
     let terms = vec![DependencyTerm { kind, job_id, ..DependencyTerm::default() }];

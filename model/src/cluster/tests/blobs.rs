@@ -82,7 +82,6 @@ fn users_share_no_bytes_and_an_administrator_stores_for_others() {
 fn a_user_who_stores_too_much_is_refused_until_he_cancels_and_others_are_not() {
     let mut scene =
         Scene::up_with(&CONF.replace("MaxJobCount=5000", "MaxJobCount=50\nSchedulerParameters=max_script_size=100000"));
-    scene.raise_level();
     let room = scene.cluster.stored_bytes_max() as usize;
     assert_eq!(room, 16 * 100_000);
     let many_jobs = Scene::with(&CONF.replace("MaxJobCount=5000", "MaxJobCount=1000000"));

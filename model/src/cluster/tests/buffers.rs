@@ -41,7 +41,7 @@ fn finish_calls(scene: &mut Scene) {
 
 #[test]
 fn placement_nodes_and_purge_wait_for_the_buffer() {
-    let mut scene = changed(Scene::up(), Scene::raise_level);
+    let mut scene = Scene::up();
     let sluid = scene.submit(with_buffer(batch(), 1));
     begin(&mut scene, vec![sluid]);
     assert!(scene.place(sluid, &[(0, 1)]).is_err());
@@ -60,7 +60,7 @@ fn placement_nodes_and_purge_wait_for_the_buffer() {
 
 #[test]
 fn components_get_their_space_together_and_small_jobs_do_not_pass_them() {
-    let mut scene = changed(Scene::up(), Scene::raise_level);
+    let mut scene = Scene::up();
     let first = scene.submit(with_buffer(batch(), 5));
     let het = scene.submit_het(with_buffer(batch(), 4), vec![with_buffer(batch(), 4)]).unwrap();
     let small = scene.submit(with_buffer(batch(), 1));
@@ -76,7 +76,7 @@ fn components_get_their_space_together_and_small_jobs_do_not_pass_them() {
 #[test]
 fn an_array_stages_in_only_some_tasks_ahead() {
     for (max_running, ahead) in [(2, 2), (0, STAGED_AHEAD_MAX as usize)] {
-        let mut scene = changed(Scene::up(), Scene::raise_level);
+        let mut scene = Scene::up();
         scene.submit(with_buffer(array(1, 100, max_running), 0));
         let sluids = next(&scene);
         assert_eq!((begin(&mut scene, sluids), next(&scene)), (ahead, vec![]));

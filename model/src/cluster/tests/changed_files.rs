@@ -10,9 +10,7 @@ fn text(node: &str, partition: &str) -> String {
 }
 
 fn newest_scene() -> Scene {
-    let mut scene = Scene::with(&text("", ""));
-    scene.raise_level();
-    scene
+    Scene::with(&text("", ""))
 }
 
 fn apply(scene: &mut Scene, text: String, command: ApplyConfig) {

@@ -1,4 +1,4 @@
-//! What feature level 6 changes for jobs, partitions and nodes.
+//! Alternatives of jobs, and settings of partitions and nodes that choose where a job runs.
 
 use muster_proto::durable::update_power_exclusions::Change;
 use muster_proto::durable::{
@@ -9,18 +9,8 @@ use muster_proto::durable::{
 use crate::cluster::testing::*;
 use crate::cluster::*;
 
-/// What `observe` finds at level 5, and at the newest level.
-fn by_level<T>(lines: &str, observe: impl Fn(&mut Scene) -> T) -> [T; 2] {
-    [Feature::RequestDetails.level(), FEATURE_LEVEL_MAX].map(|level| {
-        let mut scene = Scene::up_at(level, &format!("{CONF}{lines}"));
-        observe(&mut scene)
-    })
-}
-
 fn up(lines: &str) -> Scene {
-    let mut scene = Scene::up_with(&format!("{CONF}{lines}"));
-    scene.raise_level();
-    scene
+    Scene::up_with(&format!("{CONF}{lines}"))
 }
 
 fn is_done(outcome: &Outcome) -> bool {
@@ -31,7 +21,6 @@ fn is_done(outcome: &Outcome) -> bool {
 fn a_job_takes_the_first_license_of_its_list_that_is_free() {
     let asking = |licenses: &str| changed(batch(), |it| it.request.licenses = licenses.into());
     let lines = "Licenses=matlab:2,ansys:1\n";
-    assert_eq!(by_level(lines, |scene| is_done(&scene.try_submit(asking("matlab|ansys")))), [false, true]);
     let mut scene = up(lines);
     for bad in ["matlab|none", "matlab:3|ansys", "matlab|ansys,matlab", "matlab|"] {
         assert!(!is_done(&scene.try_submit(asking(bad))), "{bad}");
@@ -60,8 +49,8 @@ fn a_job_with_a_list_of_node_counts_gets_the_largest_one_that_fits() {
 #[test]
 fn alloc_nodes_keeps_other_hosts_out() {
     let from = |host: &str| changed(batch(), |it| (it.alloc_host, it.policy.partitions) = (host.into(), "near".into()));
-    let taken = |scene: &mut Scene| ["login2", "n1"].map(|host| is_done(&scene.try_submit(from(host))));
-    assert_eq!(by_level("PartitionName=near Nodes=n1 AllocNodes=login[1-2]\n", taken), [[true, true], [true, false]]);
+    let mut scene = up("PartitionName=near Nodes=n1 AllocNodes=login[1-2]\n");
+    assert_eq!(["login2", "n1"].map(|host| is_done(&scene.try_submit(from(host)))), [true, false]);
 }
 
 #[test]
@@ -69,16 +58,14 @@ fn a_closed_partition_passes_jobs_to_its_alternate_and_a_circle_refuses_them() {
     let lines =
         "PartitionName=a Nodes=n1 State=DRAIN Alternate=b\nPartitionName=b Nodes=n1 State=INACTIVE Alternate=short\n";
     let to_a = || changed(batch(), |it| it.policy.partitions = "a".into());
-    assert_eq!(by_level(lines, |scene| is_done(&scene.try_submit(to_a()))), [false, true]);
     let circle = || {
         let keys = [("Alternate".to_owned(), "a".to_owned())].into();
         Body::UpdatePartition(UpdatePartition { name: "b".into(), keys, ..UpdatePartition::default() })
     };
-    assert_eq!(by_level(lines, |scene| is_done(&scene.client(0, circle()))), [false, true]);
     let mut scene = up(lines);
     let sluid = scene.submit(to_a());
     assert_eq!(scene.job(sluid).spec().policy.partitions, "short");
-    scene.client(0, circle());
+    assert!(is_done(&scene.client(0, circle())));
     assert!(!is_done(&scene.try_submit(to_a())));
 }
 
@@ -93,16 +80,16 @@ fn step_nodes(scene: &mut Scene, spec: &StepSpec) -> Option<Vec<u32>> {
 #[test]
 fn a_node_list_chooses_the_nodes_of_a_step_and_does_not_order_them() {
     let spec = StepSpec { min_nodes: 3, nodes: "n3".into(), ..StepSpec::default() };
-    assert_eq!(by_level("", |scene| step_nodes(scene, &spec)), [Some(vec![2, 0, 1]), Some(vec![0, 1, 2])]);
+    assert_eq!(step_nodes(&mut up(""), &spec), Some(vec![0, 1, 2]));
 }
 
 #[test]
 fn max_tasks_per_node_limits_a_step() {
     let is_taken = |ntasks| {
         let spec = StepSpec { min_nodes: 1, ntasks, overcommit: true, ..StepSpec::default() };
-        by_level("MaxTasksPerNode=5\n", |scene| step_nodes(scene, &spec).is_some())
+        step_nodes(&mut up("MaxTasksPerNode=5\n"), &spec).is_some()
     };
-    assert_eq!([5, 6].map(is_taken), [[true, true], [true, false]]);
+    assert_eq!([5, 6].map(is_taken), [true, false]);
 }
 
 #[test]
@@ -172,11 +159,9 @@ fn a_script_outlasts_its_job_until_the_history_lets_it_go() {
         assert_eq!((scene.cluster.jobs.len(), scene.cluster.blobs.stored_by(ALICE).bytes), (0, 0));
         scene.reloaded().blobs.iter().count()
     };
-    assert_eq!(by_level("", blobs_after_purge), [0, 0]);
-    let lines = "AccountingStoreFlags=job_script\n";
-    assert_eq!(by_level(lines, blobs_after_purge), [0, 1]);
-    let mut scene = up(lines);
-    blobs_after_purge(&mut scene);
+    assert_eq!(blobs_after_purge(&mut up("")), 0);
+    let mut scene = up("AccountingStoreFlags=job_script\n");
+    assert_eq!(blobs_after_purge(&mut scene), 1);
     let row = |(key, _): (&BlobKey, _)| StoredRow {
         table: Table::Blobs as u32,
         key: key.bytes().to_vec().into(),

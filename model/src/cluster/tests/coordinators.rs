@@ -9,8 +9,8 @@ use crate::accounting::NO_LIMIT;
 use crate::cluster::testing::*;
 
 /// bob coordinates physics, which has the QOS fast and lacks the QOS spare. lattice is below physics.
-fn site(level: u32) -> Scene {
-    let mut scene = Scene::up_at(level, &format!("{ENFORCED}{CONF}"));
+fn site() -> Scene {
+    let mut scene = Scene::up_with(&format!("{ENFORCED}{CONF}"));
     let qos = Change::AddQos(AddQos { names: texts("fast spare"), ..AddQos::default() });
     let bob = Change::AddCoordinators(Coordinators { accounts: texts("physics"), users: texts("bob") });
     let accounts = [account("physics", ""), account("lattice", "physics")];
@@ -34,7 +34,7 @@ fn may_limit(scene: &mut Scene, kind: LimitKind, value: u64) -> bool {
 
 #[test]
 fn an_inherited_limit_is_only_lowered() {
-    let mut scene = site(14);
+    let mut scene = site();
     set_limit(&mut scene, "physics", LimitKind::MaxJobs, "", 10);
     let tried = [11, 10, 4, 4, 6, NO_LIMIT].map(|value| may_limit(&mut scene, LimitKind::MaxJobs, value));
     assert_eq!(tried, [false, true, true, true, false, false]);
@@ -42,7 +42,7 @@ fn an_inherited_limit_is_only_lowered() {
 
 #[test]
 fn a_limit_of_a_group_is_not_raised_but_may_be_removed() {
-    let mut scene = site(14);
+    let mut scene = site();
     set_limit(&mut scene, "physics", LimitKind::GrpJobs, "", 10);
     let tried = [11, 4, 6, NO_LIMIT].map(|value| may_limit(&mut scene, LimitKind::GrpJobs, value));
     assert_eq!(tried, [true, true, false, true]);
@@ -50,7 +50,7 @@ fn a_limit_of_a_group_is_not_raised_but_may_be_removed() {
 
 #[test]
 fn a_priority_is_only_lowered() {
-    let mut scene = site(14);
+    let mut scene = site();
     let with = |priority| AssociationSettings { priority: Some(priority), ..AssociationSettings::default() };
     set(&mut scene, "physics", with(5));
     assert_eq!([6, 4].map(|priority| may_set(&mut scene, with(priority))), [false, true]);
@@ -58,14 +58,6 @@ fn a_priority_is_only_lowered() {
 
 #[test]
 fn only_a_qos_of_the_managed_account_is_given() {
-    let mut scene = site(14);
+    let mut scene = site();
     assert_eq!(["fast", "spare"].map(|qos| may_set(&mut scene, with_qos(qos))), [true, false]);
-}
-
-#[test]
-fn below_level_14_a_coordinator_sets_anything() {
-    let mut scene = site(13);
-    set_limit(&mut scene, "physics", LimitKind::MaxJobs, "", 10);
-    assert!(may_limit(&mut scene, LimitKind::MaxJobs, 11));
-    assert!(may_set(&mut scene, with_qos("spare")));
 }

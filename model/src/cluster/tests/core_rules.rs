@@ -19,11 +19,6 @@ fn site(conf: &str) -> Scene {
     Scene::up_with(conf)
 }
 
-/// A cluster of the last level at which these settings have no effect.
-fn older_site(conf: &str) -> Scene {
-    Scene::up_at(11, conf)
-}
-
 /// Submits a job and runs a cycle. `Err`: "refused" or "waits".
 fn start(
     scene: &mut Scene,
@@ -52,7 +47,6 @@ fn cpus(count: u32) -> impl FnOnce(&mut Request) {
 #[test]
 fn only_the_partition_with_cr_socket_gives_whole_sockets() {
     let conf = conf("", "SelectTypeParameters=CR_Socket_Memory");
-    assert_eq!(cores(&mut older_site(&conf), "p", cpus(1)), "0");
     assert_eq!(cores(&mut site(&conf.replace("CR_Core_Memory", "CR_CPU_Memory")), "p", cpus(1)), "0");
     let mut scene = site(&conf);
     assert_eq!(["p", "q"].map(|name| cores(&mut scene, name, cpus(1))), ["0-1", "2"]);
@@ -72,7 +66,6 @@ fn memory_counts_only_in_the_partitions_that_allocate_it() {
 #[test]
 fn a_partition_leaves_the_rest_of_each_socket_to_others() {
     let conf = conf("", "MaxCPUsPerSocket=1");
-    assert_eq!(cores(&mut older_site(&conf), "p", cpus(2)), "0-1");
     assert_eq!(cores(&mut site(&conf), "p", |it| it.set_sharing(Sharing::Exclusive)), "0-3");
     let mut scene = site(&conf);
     assert_eq!([3, 1, 1, 1].map(|count| cores(&mut scene, "p", cpus(count))), ["refused", "0", "2", "waits"]);
@@ -82,7 +75,6 @@ fn a_partition_leaves_the_rest_of_each_socket_to_others() {
 #[test]
 fn a_restricted_core_goes_only_with_its_gpu() {
     let conf = conf("RestrictedCoresPerGPU=1", "");
-    assert_eq!(cores(&mut older_site(&conf), "p", cpus(3)), "0-2");
     let with_gpu = |scene: &mut Scene, count: u32| {
         cores(scene, "p", |request| {
             request.cpus_per_task = count;
@@ -103,7 +95,6 @@ fn core_spec_replaces_that_of_the_node_if_the_site_allows_it() {
     let allowed = format!("{forbidden}AllowSpecResourcesUsage=yes\n");
     let with = |mut scene: Scene, count: u32| cores(&mut scene, "p", |it| it.set_spec_cores(Some(count)));
     assert_eq!([0, 1, 2, 3].map(|count| with(site(&allowed), count)), ["0-3", "0-2", "0-1", "0"]);
-    assert_eq!(with(older_site(&allowed), 1), "0-1");
     assert_eq!(with(site(&forbidden), 0), "0");
 }
 
@@ -130,6 +121,5 @@ fn each_partition_that_shares_cores_counts_its_own_jobs() {
     assert_eq!(running(site(&conf), &["p", "r", "p", "r", "r"]), 4);
     assert_eq!(running(site(&conf), &["p", "q"]), 1);
     assert_eq!(running(site(&conf), &["q", "p"]), 1);
-    assert_eq!(running(older_site(&conf), &["p", "r"]), 1);
     assert_eq!(running(site(&format!("{conf}PreemptMode=GANG\n")), &["p", "r"]), 1);
 }

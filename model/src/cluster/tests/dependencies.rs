@@ -118,7 +118,6 @@ fn purge_later(scene: &mut Scene) {
 fn dependencies_on_an_array_count_its_purged_tasks() {
     use DependencyState::{Met, Never, Waits};
     let mut scene = Scene::up();
-    scene.raise_level();
     let running = array_with_old_results(&mut scene);
     assert_eq!(scene.cluster.jobs.len(), 2, "the running task, and the array's own record");
     let cases = [
@@ -143,7 +142,6 @@ fn dependencies_on_an_array_count_its_purged_tasks() {
 fn aftercorr_follows_each_purged_task() {
     use DependencyState::{Met, Never, Waits};
     let mut scene = Scene::up();
-    scene.raise_level();
     array_with_old_results(&mut scene);
     let dependency = waiting_for(vec![term(Kind::AfterCorr, 1, None)]).dependency;
     let second = scene.submit(JobSpec { dependency, ..array(1, 4, 0) });
@@ -155,7 +153,6 @@ fn aftercorr_follows_each_purged_task() {
 #[test]
 fn aftercorr_waits_for_the_same_task_after_a_restart() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let first = scene.submit(array(1, 3, 0));
     let second = scene.submit(array(2, 2, 0));
     // The last task of an array takes the array's own record. A reboot lets it wait again.
@@ -184,7 +181,6 @@ fn aftercorr_waits_for_the_same_task_after_a_restart() {
 #[test]
 fn the_own_record_of_an_array_is_purged_last() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let running = array_with_old_results(&mut scene);
     scene.exit(running, 2, BATCH, 0);
     scene.released(running, 2);
@@ -192,11 +188,4 @@ fn the_own_record_of_an_array_is_purged_last() {
         purge_later(&mut scene);
         assert_eq!(scene.cluster.jobs.len(), left);
     }
-}
-
-#[test]
-fn an_older_level_purges_every_task_that_is_old() {
-    let mut scene = Scene::up_at(Feature::ArrayResults.level() - 1, CONF);
-    array_with_old_results(&mut scene);
-    assert_eq!(scene.cluster.jobs.len(), 1);
 }

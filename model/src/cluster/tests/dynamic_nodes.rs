@@ -22,7 +22,6 @@ fn conf(lines: &str) -> String {
 
 fn scene() -> Scene {
     let mut scene = Scene::up_with(&conf(""));
-    scene.raise_level();
     assert_eq!([2, 3].map(|index| join(&mut scene, index, 1)), [Ok(2), Ok(3)]);
     scene
 }
@@ -209,21 +208,17 @@ proptest! {
 }
 
 #[test]
-fn a_dynamic_node_keeps_its_listed_cores_from_their_level_on() {
-    let mut scene = Scene::up_at(11, &conf(""));
+fn a_dynamic_node_keeps_its_listed_cores() {
+    let mut scene = Scene::up_with(&conf(""));
     let line = |list| format!("NodeName=n3 {HARDWARE} State=FUTURE CpuSpecList={list}");
-    assert_eq!(create(&mut scene, &line("0")), Err(errno::ESLURM_INVALID_NODE_NAME));
-    scene.raise_level();
     assert_eq!(create(&mut scene, &line("99")), Err(errno::ESLURM_INVALID_NODE_NAME));
     assert!(create(&mut scene, &line("0")).is_ok());
     assert_eq!(scene.reloaded().nodes.get(2).unwrap().line, scene.cluster.nodes.get(2).unwrap().line);
 }
 
 #[test]
-fn a_dynamic_node_restricts_cores_only_from_their_level_on() {
-    let mut scene = Scene::up_at(11, &conf(""));
+fn a_dynamic_node_restricts_cores() {
+    let mut scene = Scene::up_with(&conf(""));
     let line = format!("NodeName=n3 {HARDWARE} State=FUTURE RestrictedCoresPerGPU=1");
-    assert_eq!(create(&mut scene, &line), Err(errno::ESLURM_INVALID_NODE_NAME));
-    scene.raise_level();
     assert!(create(&mut scene, &line).is_ok());
 }

@@ -11,8 +11,8 @@ use prost::Message;
 use super::limits::{job, site};
 use super::usage::tick;
 use crate::accounting::{Period, Span};
+use crate::cluster::Table;
 use crate::cluster::testing::*;
-use crate::cluster::{Feature, Table};
 
 /// The job has used a quarter.
 fn reading(scene: &Scene, node: u32, joules: u64, sluids: &[u64]) -> NodeReading {
@@ -59,13 +59,11 @@ fn late_and_repeated_readings_count_once_and_a_job_keeps_its_energy_when_its_nod
 
 #[test]
 fn readings_of_many_nodes_share_commands_and_each_node_gets_its_turn() {
-    let mut scene = Scene::up_at(Feature::Energy.level() - 1, &format!("{CONF}\nNodeName=m[1-9996]\n"));
+    let mut scene = Scene::up_with(&format!("{CONF}\nNodeName=m[1-9996]\n"));
     scene.checks = false;
     let all = |scene: &Scene, joules| -> BTreeMap<_, _> {
         (0..10_000).map(|node| (node, Arc::new(reading(scene, node, joules, &[])))).collect()
     };
-    assert_eq!(scene.cluster.readings_due(&all(&scene, 1)), None, "below the level");
-    scene.raise_level();
     for round in 1..=10 {
         let due = scene.cluster.readings_due(&all(&scene, round)).unwrap();
         assert_eq!(due.readings.len(), 1_000);

@@ -14,9 +14,7 @@ use crate::cluster::*;
 use crate::config::PreemptMode;
 
 fn scene() -> Scene {
-    let mut scene = Scene::up_with(&format!("{CONF}MaxNodeCount=5\n"));
-    scene.raise_level();
-    scene
+    Scene::up_with(&format!("{CONF}MaxNodeCount=5\n"))
 }
 
 /// A job on all cores of one node.

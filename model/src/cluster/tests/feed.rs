@@ -16,21 +16,16 @@ fn backlog(scene: &Scene) -> (u64, usize) {
     (scene.cluster.feed_backlog(), scene.disk.keys().filter(|(table, _)| *table == Table::Feed).count())
 }
 
-/// One job has ended before the level was raised, and two after that.
+/// Two jobs have ended.
 fn scene_with(plugin: &str) -> Scene {
     let accounting = "AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageEnforce=nojobs";
-    let mut scene = Scene::up_at(
-        Feature::CompletionFeed.level() - 1,
-        &format!("JobCompType=jobcomp/{plugin}\n{accounting}\n{CONF}"),
-    );
-    end_a_job(&mut scene);
-    scene.raise_level();
+    let mut scene = Scene::up_with(&format!("JobCompType=jobcomp/{plugin}\n{accounting}\n{CONF}"));
     (0..2).for_each(|_| end_a_job(&mut scene));
     scene
 }
 
 #[test]
-fn a_record_needs_the_level_and_a_receiver_but_no_history() {
+fn a_record_needs_a_receiver_but_no_history() {
     assert_eq!(["none", "kafka", "filetxt"].map(|plugin| backlog(&scene_with(plugin))), [(0, 0), (0, 0), (2, 2)]);
 }
 

@@ -209,13 +209,10 @@ fn fail_a_round(scene: &mut Scene, leader: u64, answering: &[u64]) -> Vec<(u64, 
 
 #[test]
 fn each_controller_that_answers_tries_all_levels_before_the_pause_and_the_leader_first() {
-    let (mut scene, _) = lost_in(Scene::up_fenced_at(Feature::FenceCallers.level() - 1, CONF, FENCE));
+    let (mut scene, _) = lost();
     scene.later(30_000);
-    assert_eq!(fail_a_round(&mut scene, 2, &[1, 2, 3]), [(0, 1), (0, 2)], "only the leader, before the upgrade");
-    scene.raise_level();
-    scene.later(60_000);
     assert_eq!(fail_a_round(&mut scene, 2, &[1, 2, 3]), [(2, 1), (2, 2), (1, 1), (1, 2), (3, 1), (3, 2)]);
-    scene.later(119_999);
+    scene.later(59_999);
     assert_eq!(duties(&scene), []);
     scene.later(1);
     assert_eq!(fail_a_round(&mut scene, 2, &[2, 3]), [(2, 1), (2, 2), (3, 1), (3, 2)]);
@@ -224,7 +221,6 @@ fn each_controller_that_answers_tries_all_levels_before_the_pause_and_the_leader
 #[test]
 fn a_new_leader_continues_the_round_and_ends_it_if_no_other_controller_is_left() {
     let (mut scene, _) = lost();
-    scene.raise_level();
     scene.later(30_000);
     let first: Vec<_> = (0..3).filter_map(|_| fail_a_call(&mut scene, 1, &[1, 2, 3])).collect();
     assert_eq!(first, [(1, 1), (1, 2), (2, 1)]);
@@ -286,7 +282,6 @@ fn more_nodes_lost_at_once_than_the_storm_guard_allows_are_not_fenced_by_themsel
 #[test]
 fn a_lost_node_gets_time_to_return_after_a_pause() {
     let (mut scene, _) = lost();
-    scene.raise_level();
     for change in [Change::Pause(String::new()), Change::Resume(true)] {
         scene.client(0, Body::SetAutomation(SetAutomation { change: Some(change) }));
         scene.later(59_000);
@@ -372,7 +367,6 @@ fn the_storm_guard_forgets_after_its_window() {
 fn a_fence_that_would_cost_the_quorum_or_its_leader_is_held_back() {
     let conf = CONF.replace("NodeName=n[1-2] CPUs", "NodeName=n[1-2] NodeHostname=ctl[1-2].site CPUs");
     let mut scene = Scene::up_fenced(&conf, FENCE);
-    scene.raise_level();
     for (store, name) in [(1, "ctl1"), (2, "ctl2"), (3, "ctl3")] {
         let admit = muster_proto::durable::AdmitReplica {
             name: name.to_owned(),

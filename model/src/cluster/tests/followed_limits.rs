@@ -143,17 +143,6 @@ fn more_jobs_than_one_command_takes_all_follow() {
 }
 
 #[test]
-fn a_job_from_before_level_14_keeps_its_time_limit() {
-    let mut scene = Scene::up_at(13, CONF);
-    let waits = scene.submit(without_limit(batch()));
-    assert!(scene.cluster.limit_sources().is_none());
-    scene.raise_level();
-    set_max_time(&mut scene, "20");
-    assert_eq!(follow(&mut scene), 0);
-    assert_eq!(minutes(&scene, waits), None);
-}
-
-#[test]
 fn a_job_that_a_change_lets_start_gets_the_new_limit_before_the_leader_has_looked() {
     let mut scene = site();
     let waits = scene.submit(without_limit(job("alice", 1)));

@@ -64,7 +64,6 @@ fn rows_that_a_running_job_will_write_are_not_loaded() {
     let mut later = Scene::up();
     run_to_its_end(&mut later);
     let mut restored = Scene::up();
-    restored.raise_level();
     restored.run(batch(), &[(0, 1)]);
     let archive = past_rows(&later);
     restored.lead(loading(&restored, &archive));

@@ -18,7 +18,6 @@ const DAY_S: u64 = 86_400;
 fn site() -> Scene {
     let conf = "AccountingStorageType=accounting_storage/slurmdbd\nPriorityDecayHalfLife=2\n";
     let mut scene = Scene::up_with(&format!("{conf}{CONF}"));
-    scene.raise_level();
     change(&mut scene, 0, [account("physics", ""), users("alice", "physics")]).unwrap();
     scene
 }

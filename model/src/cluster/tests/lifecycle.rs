@@ -307,7 +307,6 @@ fn inactive_limit_ends_only_an_allocation_that_was_silent_for_so_long() {
         [("60", salloc(1), true), ("61", salloc(1), false), ("0", salloc(1), false), ("60", batch(), false)]
     {
         let mut scene = Scene::up_with(&format!("{CONF}InactiveLimit={limit}"));
-        scene.raise_level();
         let sluid = scene.run(spec, &[(0, 1)]);
         scene.lead(Body::EndInactiveJob(muster_proto::durable::EndInactiveJob { sluid, silent_ms: 60_000 }));
         assert_eq!(scene.job(sluid).running_attempt().is_none(), ends, "{limit}");

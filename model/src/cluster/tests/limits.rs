@@ -24,7 +24,6 @@ pub(super) fn site() -> Scene {
 
 pub(super) fn site_with(conf: &str) -> Scene {
     let mut scene = Scene::up_with(conf);
-    scene.raise_level();
     let fast = Change::AddQos(AddQos { names: texts("fast"), ..AddQos::default() });
     let (physics, lattice) = (account("physics", ""), account("lattice", "physics"));
     change(&mut scene, 0, [fast, physics, lattice, users("alice bob", "lattice")]).unwrap();

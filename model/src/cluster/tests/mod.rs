@@ -58,7 +58,7 @@ mod recovery;
 mod refusals;
 mod requests;
 mod resize;
-mod resources_level;
+mod resources;
 mod restore_holds;
 mod restored_rights;
 mod run_values;

@@ -129,12 +129,10 @@ fn a_node_that_wakes_changes_only_if_it_lacks_the_feature() {
 }
 
 #[test]
-fn a_file_with_an_include_counts_from_its_level_on() {
-    let mut scene = Scene::up_at(11, &format!("{CONF}NodeFeaturesPlugins=node_features/helpers\n"));
+fn helpers_conf_may_have_an_include() {
+    let mut scene = Scene::up_with(&format!("{CONF}NodeFeaturesPlugins=node_features/helpers\n"));
     scene.add_file("more.conf", "NodeName=n1 Feature=a,b Helper=/h");
     scene.add_file("helpers.conf", "Include more.conf");
-    assert!(n1(&scene).helper_call().is_none());
-    scene.raise_level();
     report(&mut scene, "a");
     assert_eq!(n1(&scene).features(), "a,b,fast");
 }

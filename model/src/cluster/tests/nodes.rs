@@ -82,14 +82,12 @@ fn a_problem_that_replaces_another_leaves_the_node_drained() {
 
 #[test]
 fn a_job_can_wait_for_the_devices_that_a_drained_node_lacks() {
-    let mut scene = Scene::up_at(Feature::AwaitedDevices.level() - 1, CONF);
+    let mut scene = Scene::up();
     let mut short = registration(0, "boot-1", 1, Vec::new());
     let found = GresFound { name: "gpu".to_owned(), count: 1, ..Default::default() };
     short.hardware.as_mut().unwrap().gres = vec![found];
     scene.node(Body::RegisterNode(short));
     let gpus = |scene: &Scene| scene.cluster.inventory().total.gres.values().sum::<u64>();
-    assert_eq!(gpus(&scene), 3, "below level 12");
-    scene.raise_level();
     assert_eq!(gpus(&scene), 4, "while the node is drained");
     scene.client(
         0,
@@ -102,7 +100,6 @@ fn a_job_can_wait_for_the_devices_that_a_drained_node_lacks() {
 fn the_inventory_has_the_same_devices_after_a_restart() {
     let conf = CONF.replace("GresTypes=gpu", "GresTypes=gpu,nic");
     let mut scene = Scene::up_with(&conf.replace("Features=slow", "Gres=nic:no_consume:1"));
-    scene.raise_level();
     let report = |scene: &mut Scene, index: u32, name: &str, devices: Vec<Device>| {
         let mut command = registration(index, "boot-1", 1, Vec::new());
         let found = GresFound { name: name.to_owned(), count: 1, devices, ..GresFound::default() };
@@ -205,7 +202,6 @@ fn a_node_that_was_confirmed_dead_returns_only_by_registering() {
 fn a_node_that_was_lost_during_a_drain_follows_return_to_service_afterwards() {
     for (service, answers, reason) in [(1, true, ""), (1, false, "Not responding"), (0, true, "Not responding")] {
         let mut scene = Scene::up_with(&format!("{CONF}ReturnToService={service}"));
-        scene.raise_level();
         scene.cluster.drain_by_itself(0, "sick");
         scene.lose(0);
         if answers {

@@ -40,30 +40,6 @@ fn others_jobs_are_not_touched() {
 }
 
 #[test]
-fn below_level_12_users_may_only_lower_a_time_limit() {
-    let mut scene = Scene::up_at(11, CONF);
-    let mut spec = batch();
-    spec.timing.time_limit_s = Some(600);
-    scene.submit(spec);
-    assert_eq!(
-        error(
-            scene.client(ALICE, update(1, |u| u.set(JobField::TimeLimit, |spec| spec.timing.time_limit_s = Some(300))))
-        ),
-        0
-    );
-    assert_eq!(
-        error(
-            scene.client(ALICE, update(1, |u| u.set(JobField::TimeLimit, |spec| spec.timing.time_limit_s = Some(400))))
-        ),
-        2002
-    );
-    assert_eq!(
-        error(scene.client(0, update(1, |u| u.set(JobField::TimeLimit, |spec| spec.timing.time_limit_s = Some(400))))),
-        0
-    );
-}
-
-#[test]
 fn a_hold_of_the_administrator_is_not_the_users_to_release() {
     let mut scene = Scene::up();
     let sluid = scene.submit(batch());
@@ -356,8 +332,10 @@ fn a_store_is_admitted_once_and_a_retired_one_never_again() {
 
 #[test]
 fn a_feature_level_is_raised_once_every_replica_knows_it_and_never_falls() {
-    let mut scene = Scene::founded_at(1, CONF);
-    scene.cluster = std::mem::take(&mut scene.cluster).of_level(2);
+    const OLD: u32 = FEATURE_LEVEL_MIN;
+    const NEW: u32 = OLD + 1;
+    let mut scene = Scene::founded_at(OLD, CONF);
+    scene.cluster = std::mem::take(&mut scene.cluster).of_level(NEW);
     let admit = |name: &str, store: u8, feature_level| {
         let (name, store_id) = (name.to_owned(), vec![store; 16].into());
         Body::AdmitReplica(AdmitReplica { name, store_id, feature_level, ..Default::default() })
@@ -367,19 +345,20 @@ fn a_feature_level_is_raised_once_every_replica_knows_it_and_never_falls() {
         Outcome::Rejected(answer) => answer.message,
         other => panic!("{other:?}"),
     };
-    scene.lead(admit("a", 1, 2));
-    scene.lead(admit("b", 2, 1));
-    scene.lead(admit("gone", 3, 1));
+    scene.lead(admit("a", 1, NEW));
+    scene.lead(admit("b", 2, OLD));
+    scene.lead(admit("gone", 3, OLD));
     scene.lead(Body::RetireReplica(RetireReplica { replica: 3 }));
-    assert_eq!(why(scene.lead(raise(2))), "feature level 2 is beyond b: upgrade there first");
-    scene.lead(admit("b", 2, 2));
-    assert_eq!(error(scene.lead(raise(2))), 0);
-    assert_eq!(scene.cluster.meta().feature_level, 2);
-    scene.lead(admit("b", 2, 3));
-    scene.lead(admit("a", 1, 3));
-    assert!(matches!(scene.lead(raise(3)), Outcome::Halt(_)), "this program knows 2");
-    assert_eq!(why(scene.lead(raise(1))), "feature level 2 is in force already");
-    assert_eq!(why(scene.lead(admit("c", 4, 1))), "the cluster is at feature level 2: this program is too old for it");
+    assert_eq!(why(scene.lead(raise(NEW))), format!("feature level {NEW} is beyond b: upgrade there first"));
+    scene.lead(admit("b", 2, NEW));
+    assert_eq!(error(scene.lead(raise(NEW))), 0);
+    assert_eq!(scene.cluster.meta().feature_level, NEW);
+    scene.lead(admit("b", 2, NEW + 1));
+    scene.lead(admit("a", 1, NEW + 1));
+    assert!(matches!(scene.lead(raise(NEW + 1)), Outcome::Halt(_)), "this program does not know it");
+    assert_eq!(why(scene.lead(raise(OLD))), format!("feature level {NEW} is in force already"));
+    let too_old = format!("the cluster is at feature level {NEW}: this program is too old for it");
+    assert_eq!(why(scene.lead(admit("c", 4, OLD))), too_old);
 }
 
 #[test]

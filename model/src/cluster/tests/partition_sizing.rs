@@ -12,9 +12,7 @@ PartitionName=fat Nodes=n2 MaxMemPerCPU=4000 DefCpuPerGPU=3 DefMemPerGPU=700
 ";
 
 fn site() -> Scene {
-    let mut scene = Scene::up_with(&format!("{CONF}{PARTITIONS}"));
-    scene.raise_level();
-    scene
+    Scene::up_with(&format!("{CONF}{PARTITIONS}"))
 }
 
 fn job(partitions: &str, change: fn(&mut JobSpec)) -> JobSpec {

@@ -210,7 +210,6 @@ fn a_node_that_was_refused_before_it_slept_can_be_woken_by_a_job() {
 #[test]
 fn a_node_whose_port_was_closed_before_it_slept_can_be_woken_by_a_job() {
     let mut scene = site("");
-    scene.raise_level();
     let (epoch, problem) = (node(&scene, 0).row.epoch, format!("{PORT_UNREACHABLE}timed out"));
     scene.lead(Body::RecordNodeHealth(RecordNodeHealth { node: 0, epoch, problem, ..RecordNodeHealth::default() }));
     assert!(!node(&scene, 0).is_usable());
@@ -361,7 +360,6 @@ proptest! {
 fn a_job_with_no_requeue_outlasts_a_node_that_does_not_come_only_if_the_site_says_so() {
     for (word, state) in [("requeue_on_resume_failure", "PENDING"), ("bf_continue", "NODE_FAIL")] {
         let mut scene = asleep(&format!("SchedulerParameters={word}\n"));
-        scene.raise_level();
         let sluid = scene.submit(changed(batch(), |spec| spec.requeue = Some(false)));
         scene.place(sluid, &[(0, 1)]).unwrap();
         calls_after(&mut scene, 0);
@@ -374,7 +372,6 @@ fn a_job_with_no_requeue_outlasts_a_node_that_does_not_come_only_if_the_site_say
 #[test]
 fn neither_jobs_nor_operators_exceed_max_powered_nodes() {
     let mut scene = asleep("SlurmctldParameters=max_powered_nodes=2");
-    scene.raise_level();
     assert!(!matches!(set(&mut scene, "n[1-3]", "POWER_UP"), Outcome::Done(_)));
     assert!(matches!(set(&mut scene, "n4", "POWER_UP"), Outcome::Done(_)));
     let jobs = [3, 1, 1, 1].map(|nodes| scene.submit(super::het::whole(nodes, 10)));
@@ -387,7 +384,6 @@ fn neither_jobs_nor_operators_exceed_max_powered_nodes() {
 fn a_power_action_runs_for_its_request_only() {
     let mut scene =
         site("PowerAction=hard Location=slurmctld Program=\"/h -f\"\nPowerAction=own Location=slurmd Program=/o");
-    scene.raise_level();
     for (action, is_known) in [("none", false), ("own", false), ("HARD", true)] {
         let update = UpdateNode {
             names: "n1".into(),

@@ -23,7 +23,6 @@ pub(crate) fn site_with(lines: &str, low: QosSettings) -> Scene {
     let is_replaced = |line: &str| lines.lines().any(|new| new.split('=').next() == line.split('=').next());
     let usual: String = QOS.split_inclusive('\n').filter(|line| !is_replaced(line)).collect();
     let mut scene = Scene::up_with(&format!("{usual}{CONF}{URGENT}{lines}"));
-    scene.raise_level();
     change(&mut scene, 0, [Change::AddQos(AddQos { names: texts("low"), settings: Some(low) })]).unwrap();
     let preempt = Some(NameChanges { add: texts("low"), ..NameChanges::default() });
     let high = Some(QosSettings { preempt, priority: Some(10), ..QosSettings::default() });

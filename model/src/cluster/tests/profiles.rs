@@ -8,7 +8,6 @@ use crate::cluster::testing::{ALICE, Scene, batch, on_nodes};
 #[test]
 fn each_node_adds_its_profile_once() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let sluid = scene.run(on_nodes(2), &[(0, 1), (1, 1)]);
     scene.cancel(ALICE, scene.job(sluid).row.job_id);
     let intervals = vec![ProfileInterval { cpu_ms: 700, ..ProfileInterval::default() }];
@@ -31,7 +30,6 @@ fn each_node_adds_its_profile_once() {
 #[test]
 fn a_job_is_ended_only_after_a_warning_in_the_same_idle_time() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let sluid = scene.run(batch(), &[(0, 1)]);
     let acts = |scene: &mut Scene, idle_s: u64, ends| {
         let action = ActOnIdleGpus { sluid, attempt: 1, idle_ms: idle_s * 1_000, ends, grace_s: 60 };
@@ -52,7 +50,6 @@ fn a_job_is_ended_only_after_a_warning_in_the_same_idle_time() {
 #[test]
 fn a_warning_that_announced_no_end_allows_none() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let sluid = scene.run(batch(), &[(0, 1)]);
     let acts = |scene: &mut Scene, grace_s, ends| {
         let action = ActOnIdleGpus { sluid, attempt: 1, idle_ms: 1_000_000, ends, grace_s };

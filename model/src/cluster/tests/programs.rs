@@ -75,7 +75,6 @@ fn triggers_of_time_fire_at_their_offsets_and_once() {
 fn a_job_and_its_dependents_wait_for_the_controllers_epilog_but_not_for_ever() {
     for hangs in [false, true] {
         let mut scene = Scene::up_with(&format!("{CONF}EpilogSlurmctld=/e\n"));
-        scene.raise_level();
         let sluid = scene.run(batch(), &[(0, 1)]);
         let term = DependencyTerm {
             kind: dependency_term::Kind::AfterOk.into(),
@@ -106,7 +105,6 @@ fn users_have_their_own_triggers_if_the_site_allows_that() {
         [("", vec![of_root]), ("SlurmctldParameters=allow_user_triggers", vec![of_root, (Kind::UserCommand, ALICE)])]
     {
         let mut scene = Scene::up_with(&format!("{CONF}{line}"));
-        scene.raise_level();
         for user in [ALICE, BOB, 0] {
             let trigger =
                 Trigger { events: vec![TriggerEvent::Down.into()], program: "/p".into(), ..Trigger::default() };

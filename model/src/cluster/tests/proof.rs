@@ -122,7 +122,7 @@ fn a_node_that_has_returned_or_keeps_no_lease_is_not_proven_dead_by_time() {
     keep(&mut scene, 0, "boot-1", 0, Vec::new());
     scene.lose(0);
     assert_eq!(scene.cluster.provable(), []);
-    assert!(matches!(prove(&mut scene, before), Outcome::Stale(_)), "an older program, perhaps");
+    assert!(matches!(prove(&mut scene, before), Outcome::Stale(_)), "it keeps no lease");
     assert_eq!(part(&scene, sluid).0, NodePhase::Lost);
 }
 
@@ -203,15 +203,4 @@ fn slurms_way_proves_a_lost_node_dead_at_once_and_says_that_it_is_unsafe() {
     let lives = KnownAttempt { sluid, attempt: 1, lives: true };
     keep(&mut scene, 0, "boot-1", 0, vec![lives]);
     assert!(!scene.cluster.nodes.get(0).unwrap().row.drain, "nothing else was to be expected");
-}
-
-#[test]
-fn below_its_feature_level_nothing_of_this_is_stored() {
-    let mut scene = Scene::up_at(Feature::ProofOfDeath.level() - 1, CONF);
-    let Outcome::Rejected(answer) = configure(&mut scene, LEASE) else { panic!("an older replica cannot read that") };
-    assert!(answer.message.contains("feature level 2"), "{}", answer.message);
-    keep(&mut scene, 0, "boot-1", LEASE_MS, Vec::new());
-    assert_eq!(scene.cluster.nodes.get(0).unwrap().row.lease_ms, 0);
-    let now = epoch(&scene);
-    assert!(matches!(prove(&mut scene, now), Outcome::Rejected(_)));
 }

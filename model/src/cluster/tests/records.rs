@@ -56,7 +56,6 @@ fn nojobs_and_nosteps_keep_jobs_and_steps_out_of_the_history() {
     for (word, expected) in [("none", [true, true]), ("nosteps", [true, false]), ("nojobs", [false, false])] {
         let lines = format!("AccountingStorageType=accounting_storage/slurmdbd\nAccountingStorageEnforce={word}\n");
         let mut scene = Scene::up_with(&format!("{lines}{CONF}"));
-        scene.raise_level();
         let sluid = scene.run(batch(), &[(0, 1)]);
         scene.exit(sluid, 0, BATCH, 0);
         scene.released(sluid, 0);

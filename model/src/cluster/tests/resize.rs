@@ -72,7 +72,6 @@ fn size(job: &Job) -> (Vec<u32>, u64, u64, u64, bool) {
 #[test]
 fn each_size_has_a_record_in_the_history_and_the_feed_whatever_has_ended_it() {
     let mut scene = Scene::up_with(&format!("JobCompType=jobcomp/filetxt\nPrologFlags=Contain\n{CONF}"));
-    scene.raise_level();
     let sluid = scene.run(changed(on_nodes(3), |spec| spec.no_kill = true), &[(0, 1), (1, 1), (2, 1)]);
     scene.later(10_000);
     assert!(keeps(&mut scene, sluid, "n[1-3]"), "the same nodes are no new size");
@@ -107,7 +106,6 @@ fn each_size_has_a_record_in_the_history_and_the_feed_whatever_has_ended_it() {
 #[test]
 fn an_update_of_a_requeued_job_leaves_the_run_alone_that_still_ends() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let sluid = scene.run(changed(batch(), |spec| spec.policy.account = "arts".into()), &[(0, 1)]);
     let target = JobTarget { sluid, ..JobTarget::default() };
     scene.client(ALICE, Body::RequeueJob(RequeueJob { target: Some(target.clone()), ..RequeueJob::default() }));

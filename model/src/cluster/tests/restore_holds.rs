@@ -9,12 +9,6 @@ use super::adoption::{found, report, result};
 use crate::cluster::testing::*;
 use crate::cluster::*;
 
-fn newest_scene() -> Scene {
-    let mut scene = Scene::up();
-    scene.raise_level();
-    scene
-}
-
 fn begin_generation(scene: &mut Scene, holds_jobs: bool) {
     let store_id = vec![9; 16].into();
     let begin = BeginGeneration { generation: 2, replica: 9, store_id, holds_jobs, ..Default::default() };
@@ -43,7 +37,7 @@ fn killed(sluid: u64, job_id: u32, nodes: &str, cores: u8) -> NodeAttempt {
 
 #[test]
 fn waiting_jobs_are_held_until_an_administrator_releases_them_and_all_nodes_have_reported() {
-    let mut scene = newest_scene();
+    let mut scene = Scene::up();
     let waiting = scene.submit(batch());
     let tasks = scene.submit(array(1, 4, 0));
     let held_before = scene.submit(changed(batch(), |it| it.policy.hold = true));
@@ -67,7 +61,7 @@ fn waiting_jobs_are_held_until_an_administrator_releases_them_and_all_nodes_have
 
 #[test]
 fn a_heterogeneous_job_is_not_listed_for_release_while_a_component_has_another_hold() {
-    let mut scene = newest_scene();
+    let mut scene = Scene::up();
     let first = scene.submit_het(batch(), vec![batch()]).unwrap();
     begin_generation(&mut scene, true);
     assert_eq!(held(&scene), [first, first + 1]);
@@ -76,22 +70,19 @@ fn a_heterogeneous_job_is_not_listed_for_release_while_a_component_has_another_h
 }
 
 #[test]
-fn a_generation_holds_nothing_without_the_flag_or_the_level() {
-    for (mut scene, holds_jobs) in
-        [(newest_scene(), false), (Scene::up_at(Feature::RestoreHolds.level() - 1, CONF), true)]
-    {
-        let frozen = scene.run(changed(batch(), |it| it.requeue = Some(true)), &[(0, 1)]);
-        let waiting = scene.submit(batch());
-        begin_generation(&mut scene, holds_jobs);
-        report(&mut scene, 0, vec![NodeAttempt { released: true, ..killed(frozen, 1, "n1", 1) }]);
-        report_nothing(&mut scene, 1..4);
-        assert_eq!((scene.long_state(frozen), scene.place(waiting, &[(0, 1)])), ("NODE_FAIL", Ok(())));
-    }
+fn a_generation_holds_nothing_without_the_flag() {
+    let mut scene = Scene::up();
+    let frozen = scene.run(changed(batch(), |it| it.requeue = Some(true)), &[(0, 1)]);
+    let waiting = scene.submit(batch());
+    begin_generation(&mut scene, false);
+    report(&mut scene, 0, vec![NodeAttempt { released: true, ..killed(frozen, 1, "n1", 1) }]);
+    report_nothing(&mut scene, 1..4);
+    assert_eq!((scene.long_state(frozen), scene.place(waiting, &[(0, 1)])), ("NODE_FAIL", Ok(())));
 }
 
 #[test]
-fn the_jobs_of_a_snapshot_are_held_at_any_level() {
-    let mut scene = Scene::up_at(Feature::RestoreHolds.level() - 1, CONF);
+fn the_jobs_of_a_snapshot_are_held_before_the_first_entry() {
+    let mut scene = Scene::up();
     let waiting = scene.submit(batch());
     let mut snapshot = scene.reloaded();
     let mut changes = Changes::default();
@@ -103,7 +94,7 @@ fn the_jobs_of_a_snapshot_are_held_at_any_level() {
 
 #[test]
 fn a_held_job_or_task_that_has_started_since_is_adopted() {
-    let mut scene = newest_scene();
+    let mut scene = Scene::up();
     let started = scene.submit(batch());
     let tasks = scene.submit(array(1, 4, 0));
     let first = scene.cluster.meta().next_sluid;
@@ -118,7 +109,7 @@ fn a_held_job_or_task_that_has_started_since_is_adopted() {
 
 #[test]
 fn frozen_jobs_are_held_and_one_without_requeue_needs_a_decision_of_its_own() {
-    let mut scene = newest_scene();
+    let mut scene = Scene::up();
     let again = scene.run(changed(batch(), |it| it.requeue = Some(true)), &[(0, 1)]);
     let once = scene.run(changed(batch(), |it| it.requeue = Some(false)), &[(0, 2)]);
     begin_generation(&mut scene, true);
@@ -136,7 +127,7 @@ fn frozen_jobs_are_held_and_one_without_requeue_needs_a_decision_of_its_own() {
 
 #[test]
 fn a_released_job_is_held_again_if_a_later_node_still_has_its_run() {
-    let mut scene = newest_scene();
+    let mut scene = Scene::up();
     let sluid = scene.submit(changed(on_nodes(2), |it| it.requeue = Some(true)));
     begin_generation(&mut scene, true);
     report(&mut scene, 0, vec![NodeAttempt { released: true, ..killed(sluid, 1, "n[1-2]", 1) }]);
@@ -154,7 +145,7 @@ fn a_run_that_fails_with_a_node_has_a_lost_result_if_one_of_its_nodes_has_not_re
         |scene, node| scene.lose(node),
     ];
     for (fail, holds_jobs) in failures.into_iter().flat_map(|fail| [(fail, true), (fail, false)]) {
-        let mut scene = newest_scene();
+        let mut scene = Scene::up();
         let again = |spec: JobSpec| JobSpec { requeue: Some(true), ..spec };
         let unknown = scene.run(again(batch()), &[(0, 1)]);
         let once = scene.run(changed(batch(), |it| it.requeue = Some(false)), &[(0, 2)]);
@@ -174,7 +165,7 @@ fn a_run_that_fails_with_a_node_has_a_lost_result_if_one_of_its_nodes_has_not_re
 
 #[test]
 fn a_deadline_does_not_end_a_job_whose_result_is_lost_until_it_is_released() {
-    let mut scene = newest_scene();
+    let mut scene = Scene::up();
     let deadline_ms = scene.now_ms + 7_200_000;
     let sluid = scene.run(changed(batch(), |it| it.timing.deadline_ms = deadline_ms), &[(0, 1)]);
     begin_generation(&mut scene, true);
@@ -182,13 +173,4 @@ fn a_deadline_does_not_end_a_job_whose_result_is_lost_until_it_is_released() {
     assert_eq!(scene.cluster.due(deadline_ms, 9), []);
     set_hold(&mut scene, 0, sluid, false);
     assert_eq!(scene.cluster.due(deadline_ms, 9), [sluid]);
-}
-
-#[test]
-fn at_level_13_such_a_run_gets_the_ordinary_hold() {
-    let mut scene = Scene::up_at(13, CONF);
-    let sluid = scene.run(changed(batch(), |it| it.requeue = Some(true)), &[(0, 1)]);
-    begin_generation(&mut scene, true);
-    scene.register(0, "boot-2", 1);
-    assert_eq!(held(&scene), [sluid]);
 }

@@ -12,10 +12,6 @@ fn site(default_mib: u64) -> String {
     format!("{CONF}DefMemPerCPU={default_mib}\nAccountingStorageTRES=gres/gpu,license/matlab\n")
 }
 
-fn scene_at(conf: &str, level: u32) -> Scene {
-    Scene::up_at(level, conf)
-}
-
 fn reconfigure(scene: &mut Scene, conf: &str) {
     let outcome = scene.client(0, Body::ApplyConfig(ApplyConfig { files: Some(files(conf)), ..Default::default() }));
     assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
@@ -39,7 +35,7 @@ fn stored_mib(scene: &Scene) -> Vec<Option<u64>> {
 
 #[test]
 fn a_run_keeps_the_values_of_its_start_and_the_next_run_has_its_own() {
-    let mut scene = scene_at(&site(100), FEATURE_LEVEL_MAX);
+    let mut scene = Scene::up_with(&site(100));
     let sluid = scene.run(batch(), &[(0, 1)]);
     reconfigure(&mut scene, &site(200));
     scene.exit(sluid, 0, BATCH, 0);
@@ -53,24 +49,10 @@ fn a_run_keeps_the_values_of_its_start_and_the_next_run_has_its_own() {
 }
 
 #[test]
-fn only_rows_that_are_written_at_the_new_level_have_values() {
-    let mut scene = scene_at(&site(100), Feature::StoredRunValues.level() - 1);
-    let [over, completing, running] = [0, 1, 2].map(|node| scene.run(batch(), &[(node, 1)]));
-    scene.exit(over, 0, BATCH, 0);
-    scene.released(over, 0);
-    scene.exit(completing, 1, BATCH, 0);
-    scene.raise_level();
-    scene.released(completing, 1);
-    scene.exit(running, 2, BATCH, 0);
-    scene.released(running, 2);
-    assert_eq!(stored_mib(&scene), [None, Some(100), Some(100)]);
-}
-
-#[test]
 fn equal_nodes_share_a_shape_and_a_returned_node_keeps_it() {
     let other_sockets = "n[3-4] CPUs=4 Sockets=2 CoresPerSocket=2";
     let conf = site(100).replace("n[3-4] CPUs=4 Sockets=1 CoresPerSocket=4", other_sockets);
-    let mut scene = scene_at(&(conf + "SlurmdParameters=config_overrides\n"), FEATURE_LEVEL_MAX);
+    let mut scene = Scene::up_with(&(conf + "SlurmdParameters=config_overrides\n"));
     let sluid = scene.run(on_nodes(4), &[(0, 1), (2, 1), (1, 1), (3, 1)]);
     let stored = |scene: &Scene| {
         let values = values(scene, sluid);
@@ -85,7 +67,7 @@ fn equal_nodes_share_a_shape_and_a_returned_node_keeps_it() {
 
 #[test]
 fn a_run_stores_only_the_tracked_resources_that_it_has() {
-    let mut scene = scene_at(&site(100), FEATURE_LEVEL_MAX);
+    let mut scene = Scene::up_with(&site(100));
     let sluid = scene.run(batch(), &[(0, 1)]);
     assert_eq!(values(&scene, sluid).tracked, [].into());
     let update = UpdateJob::of(target(sluid)).with(JobField::Licenses, |it| it.request.licenses = "matlab:2".into());
@@ -97,7 +79,7 @@ fn a_run_stores_only_the_tracked_resources_that_it_has() {
 
 #[test]
 fn a_changed_run_keeps_its_default_memory_and_what_was_tracked() {
-    let mut scene = scene_at(&site(100), FEATURE_LEVEL_MAX);
+    let mut scene = Scene::up_with(&site(100));
     let sluid = scene.run(on_nodes(2), &[(0, 1), (1, 1)]);
     let update = UpdateJob::of(target(sluid)).with(JobField::Licenses, |it| it.request.licenses = "matlab:2".into());
     scene.client(0, Body::UpdateJob(update));
@@ -113,7 +95,6 @@ fn a_changed_run_keeps_its_default_memory_and_what_was_tracked() {
 #[test]
 fn a_run_that_is_requeued_and_held_keeps_its_eligible_time() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let sluid = scene.run(batch(), &[(0, 1)]);
     let eligible_ms = scene.job(sluid).row.eligible_ms;
     let target = Some(muster_proto::durable::JobTarget { sluid, ..Default::default() });

@@ -14,8 +14,8 @@ use crate::cluster::*;
 const SITE: &str = "AccountingStorageType=accounting_storage/slurmdbd\nPriorityDecayHalfLife=0\n";
 const HOUR_MS: u64 = 3_600_000;
 
-fn site(level: u32, more: &str) -> Scene {
-    let mut scene = Scene::up_at(level, &format!("{SITE}{more}{CONF}"));
+fn site(more: &str) -> Scene {
+    let mut scene = Scene::up_with(&format!("{SITE}{more}{CONF}"));
     change(&mut scene, 0, [account("physics", ""), users("alice", "physics")]).unwrap();
     scene
 }
@@ -35,7 +35,7 @@ fn fall_silent(scene: &mut Scene, nodes: &[u32]) {
 
 /// A job with one CPU on n1, which has been silent since the job's tenth second. Five hours have passed.
 fn after_outage(limit_s: u32) -> (Scene, u64) {
-    let mut scene = site(FEATURE_LEVEL_MAX, "");
+    let mut scene = site("");
     let sluid = scene.run(with_limit(batch(), limit_s), &[(0, 1)]);
     scene.later(10_000);
     fall_silent(&mut scene, &[0]);
@@ -111,7 +111,7 @@ fn a_run_that_has_outlived_the_silence_is_charged_until_its_end() {
 
 #[test]
 fn a_cancel_is_not_dated_back_while_one_node_of_the_job_answers() {
-    let mut scene = site(FEATURE_LEVEL_MAX, "");
+    let mut scene = site("");
     let sluid = scene.run(with_limit(on_nodes(2), 86_400), &[(0, 1), (1, 1)]);
     fall_silent(&mut scene, &[1]);
     scene.later(HOUR_MS);
@@ -121,18 +121,18 @@ fn a_cancel_is_not_dated_back_while_one_node_of_the_job_answers() {
 
 #[test]
 fn after_an_outage_of_the_controllers_too_a_reboot_ends_a_run_at_its_limit_at_the_latest() {
-    for (level, more, expected_s) in [(14, "", 60), (13, "", 3_600), (14, "SlurmdTimeout=0\n", 3_600)] {
-        let mut scene = site(level, more);
+    for (more, expected_s) in [("", 60), ("SlurmdTimeout=0\n", 3_600)] {
+        let mut scene = site(more);
         let sluid = scene.run(with_limit(batch(), 60), &[(0, 1)]);
         scene.later(HOUR_MS);
         scene.register(0, "boot-2", 1);
-        assert_eq!(elapsed_s(&scene, sluid), expected_s, "level {level} {more}");
+        assert_eq!(elapsed_s(&scene, sluid), expected_s, "{more}");
     }
 }
 
 #[test]
 fn a_new_leader_that_marks_a_node_does_not_move_the_end_beyond_the_limit() {
-    let mut scene = site(FEATURE_LEVEL_MAX, "");
+    let mut scene = site("");
     let sluid = scene.run(with_limit(batch(), 60), &[(0, 1)]);
     scene.later(HOUR_MS);
     fall_silent(&mut scene, &[0]);
@@ -142,7 +142,7 @@ fn a_new_leader_that_marks_a_node_does_not_move_the_end_beyond_the_limit() {
 
 #[test]
 fn nodes_leave_a_limit_to_the_leader_first_and_that_time_is_not_charged() {
-    let mut scene = site(FEATURE_LEVEL_MAX, "");
+    let mut scene = site("");
     let sluid = scene.run(with_limit(batch(), 60), &[(0, 1)]);
     assert_eq!(scene.cluster.grace_s(scene.job(sluid)), 8);
     scene.later(66_000);
@@ -153,7 +153,7 @@ fn nodes_leave_a_limit_to_the_leader_first_and_that_time_is_not_charged() {
 #[test]
 fn an_allocation_whose_limit_has_passed_without_a_leader_ends_at_that_limit() {
     for (follows_election, expected_s) in [(true, 60), (false, 3_600)] {
-        let mut scene = site(FEATURE_LEVEL_MAX, "");
+        let mut scene = site("");
         let spec = changed(with_limit(batch(), 60), |spec| spec.set_kind(JobKind::Alloc));
         let sluid = scene.run(spec, &[(0, 1)]);
         scene.later(HOUR_MS);
@@ -166,7 +166,7 @@ fn an_allocation_whose_limit_has_passed_without_a_leader_ends_at_that_limit() {
 fn an_allocation_whose_command_was_terminated_at_the_limit_has_timed_out() {
     let exit_143 = 143 << 8;
     for (after_s, wait_status, state) in [(68, exit_143, "TIMEOUT"), (30, exit_143, "FAILED"), (68, 0, "COMPLETED")] {
-        let mut scene = site(FEATURE_LEVEL_MAX, "");
+        let mut scene = site("");
         let spec = changed(with_limit(batch(), 60), |spec| spec.set_kind(JobKind::Alloc));
         let sluid = scene.run(spec, &[(0, 1)]);
         scene.later(after_s * 1_000);
@@ -190,7 +190,7 @@ fn a_limit_waits_for_a_silent_node_and_then_ends_the_job_at_its_own_time() {
 
 #[test]
 fn a_deadline_waits_for_silent_nodes_only_if_the_job_runs() {
-    let mut scene = site(FEATURE_LEVEL_MAX, "");
+    let mut scene = site("");
     let deadline_ms = scene.now_ms + HOUR_MS;
     let spec = changed(with_limit(batch(), 60), |spec| spec.timing.deadline_ms = deadline_ms);
     scene.run(spec.clone(), &[(0, 1)]);
@@ -200,7 +200,7 @@ fn a_deadline_waits_for_silent_nodes_only_if_the_job_runs() {
 
 #[test]
 fn a_budget_ends_a_job_only_when_its_node_answers() {
-    let mut scene = site(FEATURE_LEVEL_MAX, "AccountingStorageEnforce=limits\n");
+    let mut scene = site("AccountingStorageEnforce=limits\n");
     set_limit(&mut scene, "physics", LimitKind::GrpTresMins, "cpu", 1);
     let sluid = scene.run(with_limit(batch(), 86_400), &[(0, 1)]);
     fall_silent(&mut scene, &[0]);
@@ -214,7 +214,7 @@ fn a_budget_ends_a_job_only_when_its_node_answers() {
 
 #[test]
 fn the_end_of_a_reservation_waits_only_for_the_nodes_of_its_jobs() {
-    let mut scene = site(FEATURE_LEVEL_MAX, "");
+    let mut scene = site("");
     let put = PutReservation {
         name: "course".to_owned(),
         create: true,

@@ -1,4 +1,4 @@
-//! Requests and settings that Slurm 26.05 takes, and that act from feature level 12 on.
+//! Requests and settings that Slurm 26.05 takes.
 
 use muster_dialect::state::{JobState, Reason};
 use muster_proto::durable::dependency_term::Kind;
@@ -12,9 +12,7 @@ use crate::cluster::testing::*;
 use crate::cluster::*;
 
 fn site(conf: &str) -> Scene {
-    let mut scene = Scene::up_with(conf);
-    scene.raise_level();
-    scene
+    Scene::up_with(conf)
 }
 
 fn is_accepted(scene: &mut Scene, spec: JobSpec) -> bool {
@@ -29,10 +27,8 @@ fn after(kind: Kind, job_ids: impl IntoIterator<Item = u32>) -> JobSpec {
 
 #[test]
 fn a_job_can_wait_for_5000_others() {
-    let mut scene = Scene::up_at(Feature::LongDependencyLists.level() - 1, CONF);
+    let mut scene = Scene::up();
     scene.submit(batch());
-    assert!(!is_accepted(&mut scene, after(Kind::AfterAny, 1..=1_001)));
-    scene.raise_level();
     assert!(is_accepted(&mut scene, after(Kind::AfterAny, 1..=5_000)));
     assert!(!is_accepted(&mut scene, after(Kind::AfterAny, 1..=5_001)));
 }
@@ -61,11 +57,8 @@ fn first_share(scene: &Scene, sluid: u64) -> &muster_proto::durable::NodeAllocat
 #[test]
 fn a_gres_with_no_consume_chooses_nodes_and_is_not_used_up() {
     let conf = CONF.replace("GresTypes=gpu", "GresTypes=gpu,vram");
-    let mut scene =
-        Scene::up_at(Feature::UncountedGres.level() - 1, &conf.replace("Features=slow", "Gres=vram:no_consume:80G"));
+    let mut scene = Scene::up_with(&conf.replace("Features=slow", "Gres=vram:no_consume:80G"));
     let with = |gres: &str| small(|spec| spec.request.tres_per_node = gres.to_owned());
-    assert!(!is_accepted(&mut scene, with("gres:vram:60G")));
-    scene.raise_level();
     assert!(!is_accepted(&mut scene, with("gres:vram:90G")));
     assert!(!is_accepted(&mut scene, with("gres:vram:60G,gres:gpu:1")), "no node has both");
     let jobs = [(); 2].map(|()| scene.submit(with("gres:vram:60G")));
@@ -185,9 +178,7 @@ fn the_script_runs_on_a_node_with_its_features_and_the_job_depends_on_that_node(
 #[test]
 fn a_job_runs_with_zero_of_an_unknown_license() {
     let asking = |text: &str| changed(small(|_| ()), |spec| spec.request.licenses = text.into());
-    let mut scene = Scene::up_at(Feature::ZeroLicenses.level() - 1, CONF);
-    assert!(!is_accepted(&mut scene, asking("nope:0")));
-    scene.raise_level();
+    let mut scene = Scene::up();
     assert!(!is_accepted(&mut scene, asking("nope:1")));
     let sluids = ["nope:0", "matlab:1,nope:0"].map(|text| scene.submit(asking(text)));
     schedule(&mut scene);
@@ -208,10 +199,7 @@ fn cancelled(scene: &mut Scene, spec: JobSpec) -> u64 {
 
 #[test]
 fn a_job_that_was_cancelled_while_it_waited_can_be_requeued() {
-    let mut scene = Scene::up_at(Feature::CancelledKeepScripts.level() - 1, CONF);
-    let early = cancelled(&mut scene, batch());
-    scene.raise_level();
-    assert!(!is_requeued(&mut scene, early));
+    let mut scene = Scene::up();
     let sluid = cancelled(&mut scene, small(|_| ()));
     assert!(is_requeued(&mut scene, sluid));
     assert_eq!(scene.job(sluid).state(), JobState::Pending);
@@ -278,7 +266,6 @@ fn a_job_that_immediate_gives_up_has_failed() {
         let sluid = cancelled(scene, small(|spec| spec.timing.immediate = immediate));
         scene.job(sluid).state()
     };
-    assert_eq!(state(&mut Scene::up_at(Feature::ImmediateFails.level() - 1, CONF), true), JobState::Cancelled);
     assert_eq!(state(&mut site(CONF), true), JobState::Failed);
     assert_eq!(state(&mut site(CONF), false), JobState::Cancelled);
 }

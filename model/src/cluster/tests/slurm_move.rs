@@ -16,7 +16,6 @@ const POWER: &str = "SuspendProgram=/s\nResumeProgram=/r\nSuspendTime=100\nReboo
 /// n4 has not joined.
 fn site(more: &str) -> Scene {
     let mut scene = Scene::with(&format!("AccountingStorageType=accounting_storage/slurmdbd\n{more}{CONF}"));
-    scene.raise_level();
     for index in 0..3 {
         scene.register(index, "boot-1", 1);
     }
@@ -105,7 +104,6 @@ fn a_node_that_has_not_joined_can_be_switched_on_and_then_off() {
 #[test]
 fn suspend_program_gets_only_the_cloud_nodes_that_muster_has_started() {
     let mut scene = Scene::with(&format!("{POWER}{CONF}").replace("slow State=UNKNOWN", "slow State=CLOUD"));
-    scene.raise_level();
     set(&mut scene, "n3", "POWER_UP", "why");
     assert_eq!(calls_after(&mut scene, 0), ["/r n3"]);
     assert!(matches!(set(&mut scene, "n[3-4]", "POWER_DOWN_FORCE", "why"), Outcome::Done(_)));
@@ -125,7 +123,6 @@ fn a_controller_reboots_no_node_that_has_not_joined() {
 #[test]
 fn a_cluster_without_accounting_takes_the_next_job_id_but_no_usage() {
     let mut scene = Scene::with(CONF);
-    scene.raise_level();
     assert_eq!(import(&mut scene, 100, true), 100);
     let usages = vec![ImportedUsage::default()];
     assert!(matches!(scene.client(0, Body::Import(Import { usages, ..Import::default() })), Outcome::Rejected(_)));

@@ -8,7 +8,6 @@ use crate::cluster::*;
 
 fn four_nodes() -> (Scene, u64) {
     let mut scene = Scene::up();
-    scene.raise_level();
     let spec = changed(salloc(4), |spec| spec.request.ntasks = 16);
     let sluid = scene.run(spec, &[(0, 15), (1, 15), (2, 15), (3, 15)]);
     (scene, sluid)
@@ -72,7 +71,6 @@ fn interactive_steps_start_on_the_first_node_although_a_step_has_all_cores() {
 /// The tasks on each node, for a step in a job with these masks of cores.
 fn task_counts(cores: [u8; 3], spec: StepSpec) -> Vec<u32> {
     let mut scene = Scene::up();
-    scene.raise_level();
     let job = changed(salloc(3), |job| job.request.ntasks = cores.iter().map(|mask| mask.count_ones()).sum());
     let sluid = scene.run(job, &[(0, cores[0]), (1, cores[1]), (2, cores[2])]);
     let (step, _) = start(&mut scene, sluid, spec, true);

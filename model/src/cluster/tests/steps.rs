@@ -56,7 +56,6 @@ fn block_and_cyclic_are_even_and_planes_stay_whole() {
 #[test]
 fn the_srun_of_an_earlier_run_neither_creates_nor_ends_a_step_of_the_next() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let other = scene.run(batch(), &[(0, 1)]);
     let sluid = scene.run(batch(), &[(1, 1)]);
     scene.lose(1);
@@ -86,7 +85,6 @@ fn the_srun_of_an_earlier_run_neither_creates_nor_ends_a_step_of_the_next() {
 #[test]
 fn an_overcommitted_step_is_not_limited_to_the_memory_of_its_tasks() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let sluid = two_nodes(&mut scene);
     let exact = StepSpec { ntasks: 1, exact: true, overlap: true, mem_per_cpu_mib: Some(25), ..StepSpec::default() };
     let overcommitted = StepSpec { overcommit: true, ..exact.clone() };
@@ -283,7 +281,6 @@ fn each_part_of_a_heterogeneous_step_counts_for_max_step_count() {
 #[test]
 fn a_job_has_its_batch_step_when_it_is_placed() {
     let mut scene = Scene::up();
-    scene.raise_level();
     let [runs, cancelled] = [0, 1].map(|node| {
         let sluid = scene.submit(batch());
         scene.place(sluid, &[(node, 1)]).unwrap();
@@ -307,7 +304,6 @@ fn a_job_has_its_batch_step_when_it_is_placed() {
 fn a_job_is_cancelled_only_if_its_srun_has_announced_the_interrupt() {
     for (cancels_job, expected) in [(true, ("CANCELLED", 0)), (false, ("FAILED", 2))] {
         let mut scene = Scene::up();
-        scene.raise_level();
         let sluid = scene.run(changed(salloc(1), |spec| spec.set_kind(JobKind::Run)), &[(0, 1)]);
         let spec = Some(StepSpec { ntasks: 1, ..StepSpec::default() });
         scene.client(ALICE, Body::CreateStep(CreateStep { sluid, spec, ..CreateStep::default() }));
@@ -321,7 +317,6 @@ fn a_job_is_cancelled_only_if_its_srun_has_announced_the_interrupt() {
 #[test]
 fn inactive_limit_spares_a_job_while_a_step_runs() {
     let mut scene = Scene::up_with(&format!("{CONF}InactiveLimit=60"));
-    scene.raise_level();
     let sluid = scene.run(salloc(1), &[(0, 1)]);
     let spec = Some(StepSpec { ntasks: 1, ..StepSpec::default() });
     scene.client(ALICE, Body::CreateStep(CreateStep { sluid, spec, ..CreateStep::default() }));

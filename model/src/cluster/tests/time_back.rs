@@ -32,7 +32,6 @@ fn set_back(scene: &mut Scene) {
 
 fn site() -> Scene {
     let mut scene = multifactor("");
-    scene.raise_level();
     pass(&mut scene, HOUR_MS);
     scene
 }

@@ -1,10 +1,12 @@
 //! What apply checks of topologies, and the places of nodes.
 
-use muster_proto::durable::{Allocation, CommitPlan, JobSpec, Placement, Sharing, UpdateNode, command::Body};
+use muster_proto::durable::{
+    Allocation, CommitPlan, CreateStep, JobSpec, Placement, Sharing, StepSpec, UpdateNode, command::Body,
+};
 
 use super::updates::schedule;
 use crate::cluster::testing::*;
-use crate::cluster::{Feature, Outcome};
+use crate::cluster::{FEATURE_LEVEL_MIN, Outcome};
 
 const YAML: &str = "- {topology: racks, block: {blocks: [{block: a, nodes: 'n[1-2]'}, {block: b, nodes: 'n[3-4]'}]}}
 - {topology: fabric, tree: {switches: [{switch: top, children: s1}, {switch: s1, nodes: 'n[1-4]'}]}}";
@@ -13,7 +15,6 @@ const MISFIT: &str = "the allocation does not fit the topology";
 fn scene() -> Scene {
     let mut scene = Scene::up();
     scene.add_file("topology.yaml", YAML);
-    scene.raise_level();
     scene
 }
 
@@ -23,15 +24,13 @@ fn moves(scene: &mut Scene, names: &str, places: &str) -> bool {
 }
 
 #[test]
-fn a_job_is_split_over_blocks_only_below_the_level_or_in_segments() {
-    let mut scene = Scene::up_at(Feature::Topologies.level() - 1, CONF);
+fn a_job_is_split_over_blocks_only_in_segments() {
+    let mut scene = Scene::up();
     scene.add_file("topology.yaml", YAML);
-    let [first, second] = [2, 2].map(|nodes| scene.submit(on_nodes(nodes)));
-    assert_eq!(scene.place(first, &[(1, 1), (2, 1)]), Ok(()));
-    scene.raise_level();
-    assert_eq!(scene.place(second, &[(1, 2), (2, 2)]).unwrap_err(), MISFIT);
-    let third = scene.submit(changed(on_nodes(2), |it| it.tuning.get_or_insert_default().segment_size = 1));
-    assert_eq!(scene.place(third, &[(1, 2), (2, 2)]), Ok(()));
+    let whole = scene.submit(on_nodes(2));
+    assert_eq!(scene.place(whole, &[(1, 2), (2, 2)]).unwrap_err(), MISFIT);
+    let split = scene.submit(changed(on_nodes(2), |it| it.tuning.get_or_insert_default().segment_size = 1));
+    assert_eq!(scene.place(split, &[(1, 2), (2, 2)]), Ok(()));
 }
 
 #[test]
@@ -81,7 +80,6 @@ fn nodes_of(scene: &Scene, sluid: u64) -> Vec<u32> {
 fn in_tree(word: &str, switches: &str, spec: JobSpec) -> Option<Vec<u32>> {
     let mut scene = Scene::up_with(&format!("{CONF}TopologyParam={word}\n"));
     scene.add_file("topology.yaml", &format!("- {{topology: t, tree: {{switches: [{switches}]}}}}"));
-    scene.raise_level();
     let Outcome::Done(answer) = scene.try_submit(spec) else { return None };
     schedule(&mut scene);
     Some(nodes_of(&scene, answer.sluid))
@@ -130,4 +128,30 @@ fn functions_stand_for_the_nodes_of_a_feature_or_a_block() {
     ] {
         assert_eq!(inventory.expand_functions(list).as_deref(), nodes, "{list}");
     }
+}
+
+#[test]
+fn from_level_15_ranks_follow_the_topology_although_the_request_does_not_ask() {
+    let mut scene = Scene::up_at(FEATURE_LEVEL_MIN, CONF);
+    let switches = "{switch: top, children: 'a,b'}, {switch: a, nodes: 'n[1,3]'}, {switch: b, nodes: 'n[2,4]'}";
+    scene.add_file("topology.yaml", &format!("- {{topology: t, tree: {{switches: [{switches}]}}}}"));
+    let sluid = scene.run(on_nodes(3), &[(0, 1), (1, 1), (2, 1)]);
+    let first_tasks = |scene: &mut Scene| {
+        let spec = StepSpec {
+            step_id: u32::MAX,
+            ntasks: 3,
+            overlap: true,
+            distribution: "block".into(),
+            ..StepSpec::default()
+        };
+        let outcome =
+            scene.client(ALICE, Body::CreateStep(CreateStep { sluid, spec: Some(spec), ..Default::default() }));
+        let Outcome::Done(answer) = outcome else { panic!("{outcome:?}") };
+        let job = scene.job(sluid);
+        let record = job.step_record(job.step(answer.step_id).unwrap());
+        Vec::from_iter(record.nodes.iter().map(|place| place.first_task))
+    };
+    assert_eq!(first_tasks(&mut scene), [None; 3]);
+    scene.raise_level();
+    assert_eq!(first_tasks(&mut scene), [Some(0), Some(2), Some(1)]);
 }

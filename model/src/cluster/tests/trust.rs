@@ -18,12 +18,6 @@ fn code(outcome: Outcome) -> Option<RefusalCode> {
     }
 }
 
-fn newest_level() -> Scene {
-    let mut scene = Scene::up();
-    scene.raise_level();
-    scene
-}
-
 fn admit(scene: &mut Scene) -> u64 {
     let command = AdmitReplica {
         name: "spare".into(),
@@ -61,7 +55,7 @@ fn enter(scene: &mut Scene, stage: AuthorityStage, next: &'static str) -> Option
 
 #[test]
 fn a_revoked_node_returns_only_with_a_new_token_and_a_new_key() {
-    let mut scene = newest_level();
+    let mut scene = Scene::up();
     let epoch = Some(scene.cluster.nodes.get(0).unwrap().row.epoch);
     let is_drained = |scene: &Scene| scene.cluster.nodes.get(0).unwrap().row.drain;
     scene.client(0, token("old", JoinRole::Node, 0, ""));
@@ -87,7 +81,7 @@ fn a_revoked_node_returns_only_with_a_new_token_and_a_new_key() {
 
 #[test]
 fn a_controller_keeps_its_key_on_record_and_is_revoked_only_after_its_removal() {
-    let mut scene = newest_level();
+    let mut scene = Scene::up();
     let replica = admit(&mut scene);
     controllers_follow(&mut scene);
     assert_eq!(admit(&mut scene), replica);
@@ -99,7 +93,7 @@ fn a_controller_keeps_its_key_on_record_and_is_revoked_only_after_its_removal() 
 
 #[test]
 fn stages_come_in_order_and_wait_for_every_controller() {
-    let mut scene = newest_level();
+    let mut scene = Scene::up();
     admit(&mut scene);
     assert_eq!(enter(&mut scene, Prepared, "lost with its leader"), None);
     assert_eq!(enter(&mut scene, Prepared, "new"), None);

@@ -161,11 +161,9 @@ fn a_whole_node_that_grows_stays_whole() {
     assert!(scene.job(other).live_attempt().is_none());
 }
 
-/// A cluster of the newest level with these further settings.
-fn newest(settings: &str) -> Scene {
-    let mut scene = Scene::up_with(&format!("{settings}\n{CONF}"));
-    scene.raise_level();
-    scene
+/// A cluster with these further settings.
+fn site_with(settings: &str) -> Scene {
+    Scene::up_with(&format!("{settings}\n{CONF}"))
 }
 
 /// Sends an update of one field. Returns the number of its error, or 0.
@@ -182,7 +180,7 @@ const DENIED: u32 = errno::ESLURM_ACCESS_DENIED.code;
 #[test]
 fn the_site_bounds_an_update_of_specialized_cores_and_of_the_wait_for_switches() {
     for (settings, cores) in [("AllowSpecResourcesUsage=yes", 1), ("", 0)] {
-        let mut scene = newest(settings);
+        let mut scene = site_with(settings);
         let sluid = scene.submit(small());
         for (user, error) in [(ALICE, DENIED), (0, 0)] {
             assert_eq!(set(&mut scene, user, sluid, JobField::CoreSpec, |it| it.request.core_spec = 1), error);
@@ -196,7 +194,7 @@ fn the_site_bounds_an_update_of_specialized_cores_and_of_the_wait_for_switches()
 
 #[test]
 fn an_owner_extends_only_a_waiting_job_and_only_up_to_max_time() {
-    let mut scene = newest("");
+    let mut scene = site_with("");
     let spec = changed(small(), |it| (it.timing.time_limit_s, it.policy.nice) = (Some(600), 10));
     let running = scene.run(spec.clone(), &[(0, 1)]);
     let waiting = scene.submit(changed(spec, |it| it.policy.partitions = "short".into()));
@@ -214,7 +212,7 @@ fn an_owner_extends_only_a_waiting_job_and_only_up_to_max_time() {
 #[test]
 fn more_cpus_keep_the_tasks_as_long_as_they_fit_on_the_node() {
     for (counts, cpus_per_task) in [(&[3][..], 1), (&[4, 2][..], 1), (&[8][..], 4)] {
-        let mut scene = newest("");
+        let mut scene = site_with("");
         let sluid = scene.submit(changed(small(), |it| {
             (it.request.ntasks, it.request.ntasks_set, it.request.max_nodes) = (2, true, 0);
         }));
@@ -232,7 +230,7 @@ fn more_cpus_keep_the_tasks_as_long_as_they_fit_on_the_node() {
 
 #[test]
 fn only_a_job_without_a_time_limit_of_its_own_gets_that_of_its_new_partition() {
-    let mut scene = newest("");
+    let mut scene = site_with("");
     for (own, after) in [(None, 1_800), (Some(7_200), 7_200)] {
         let sluid = scene.submit(changed(small(), |it| it.timing.time_limit_s = own));
         set(&mut scene, ALICE, sluid, JobField::Partitions, |it| it.policy.partitions = "short".into());
@@ -242,7 +240,7 @@ fn only_a_job_without_a_time_limit_of_its_own_gets_that_of_its_new_partition() {
 
 #[test]
 fn a_held_job_keeps_its_new_singleton_and_starts_after_its_release() {
-    let mut scene = newest("");
+    let mut scene = site_with("");
     let sluid = scene.submit(changed(small(), |it| it.policy.hold = true));
     let terms = vec![DependencyTerm { kind: dependency_term::Kind::Singleton.into(), ..Default::default() }];
     set(&mut scene, ALICE, sluid, JobField::Dependency, |it| it.dependency = Some(Dependency { terms, any: false }));
@@ -254,7 +252,7 @@ fn a_held_job_keeps_its_new_singleton_and_starts_after_its_release() {
 
 #[test]
 fn an_operator_gives_a_running_job_only_licenses_that_are_free() {
-    let mut scene = newest("");
+    let mut scene = site_with("");
     let spec = changed(small(), |it| it.request.licenses = "matlab".into());
     let [one, other] = [0, 1].map(|node| scene.run(spec.clone(), &[(node, 1)]));
     let taken = errno::ESLURM_LICENSES_UNAVAILABLE.code;
@@ -274,7 +272,7 @@ fn the_memory_of_a_running_job_only_becomes_less_and_only_with_an_extern_step() 
         ("PrologFlags=Contain", 0, invalid, 100),
         ("", 60, errno::ESLURM_EXTERN_ONLY.code, 100),
     ] {
-        let mut scene = newest(settings);
+        let mut scene = site_with(settings);
         let sluid = scene.run(small(), &[(0, 1)]);
         assert_eq!(
             set(&mut scene, ALICE, sluid, JobField::Memory, |it| it.request.mem_per_node_mib = Some(mib)),

@@ -17,7 +17,6 @@ const SITE: &str = "AccountingStorageType=accounting_storage/slurmdbd\nPriorityD
 
 fn site() -> Scene {
     let mut scene = Scene::up_with(&format!("{SITE}{CONF}"));
-    scene.raise_level();
     change(&mut scene, 0, [account("physics", ""), account("lattice", "physics"), users("alice", "lattice")]).unwrap();
     scene
 }
@@ -37,7 +36,6 @@ pub(super) fn tick(scene: &mut Scene) {
 fn a_job_is_charged_once_however_often_usage_advances() {
     let conf = SITE.replace("PriorityDecayHalfLife=2", "PriorityDecayHalfLife=0");
     let mut scene = Scene::up_with(&format!("{conf}{CONF}"));
-    scene.raise_level();
     change(&mut scene, 0, [account("physics", ""), users("alice", "physics")]).unwrap();
     let sluid = scene.run(batch(), &[(0, 3)]);
     for ms in [1_700, 2_900, 400] {
@@ -197,7 +195,6 @@ fn idle_reserved_time_is_charged_to_the_users_and_maintenance_is_planned_down() 
 #[test]
 fn idle_reserved_time_is_charged_to_the_members_of_groups_and_not_to_root() {
     let (mut scene, hour) = site_at_full_hour();
-    scene.raise_level();
     let list = NameListChange { names: vec!["alice".to_owned()], uids: vec![ALICE], ..Default::default() };
     let of_group = PutReservation { groups: Some(list.clone()), members: list.names.clone(), ..Default::default() };
     let of_others = PutReservation { users: Some(NameListChange { excluded: true, ..list }), ..Default::default() };
@@ -216,7 +213,6 @@ fn idle_reserved_time_is_charged_to_the_members_of_groups_and_not_to_root() {
 fn time_in_suspension_is_not_charged() {
     let conf = SITE.replace("PriorityDecayHalfLife=2", "PriorityDecayHalfLife=0");
     let mut scene = Scene::up_with(&format!("{conf}{CONF}"));
-    scene.raise_level();
     change(&mut scene, 0, [account("physics", ""), users("alice", "physics")]).unwrap();
     let sluid = scene.run(batch(), &[(0, 1)]);
     for (ms, resume) in [(10_000, false), (100_000, true), (5_000, false)] {

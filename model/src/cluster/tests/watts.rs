@@ -26,7 +26,6 @@ fn set(scene: &mut Scene, rule: PowerRule) {
 }
 
 fn powered(mut scene: Scene, watts_of_jobs: u32) -> Scene {
-    scene.raise_level();
     let site = budget("site", "n[1-4]", 400 + watts_of_jobs);
     set(&mut scene, PowerRule { idle_watts: Some(100), cpu_watts: Some(400), gpu_watts: Some(300), ..site });
     scene

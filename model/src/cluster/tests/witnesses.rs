@@ -14,7 +14,6 @@ fn scene(nodes: u32, up: u32) -> Scene {
 
 fn scene_with(nodes: u32, up: u32, more: &str) -> Scene {
     let mut scene = Scene::with(&format!("{CONF}NodeName=n[5-{nodes}] CPUs=4 RealMemory=4000\n{more}"));
-    scene.raise_level();
     for index in (0..up).cycle().take(4 * up as usize) {
         register(&mut scene, index);
     }

@@ -480,7 +480,6 @@ fn with_user_delete_its_users_may_delete_it_when_no_job_needs_it() {
 #[test]
 fn with_user_resv_delete_its_users_may_delete_it_without_the_flag() {
     let mut scene = Scene::up_with(&format!("{CONF}SlurmctldParameters=user_resv_delete\n"));
-    scene.raise_level();
     scene.reserve(PutReservation { users: None, groups: names(&[("alice", 0)]), ..on("r1", "n1") });
     let mut deletes = |user, group: &str| {
         let delete = DeleteReservation { name: "r1".into(), groups: vec![group.into()] };
@@ -533,7 +532,6 @@ fn a_reserved_gpu_is_kept_for_the_jobs_of_its_reservation() {
 #[test]
 fn a_reservation_lets_in_the_jobs_of_its_qos_and_partitions() {
     let mut scene = Scene::up_with(&format!("{CONF}AccountingStorageType=accounting_storage/slurmdbd\n"));
-    scene.raise_level();
     let list =
         |name: &str, excluded| Some(NameListChange { names: vec![name.into()], excluded, ..NameListChange::default() });
     let open = |name| PutReservation { users: None, ..on(name, "n1") };
@@ -605,7 +603,6 @@ fn a_substitute_comes_from_the_block_of_the_reservation() {
 fn devices_of_several_names_are_reserved_on_the_same_nodes() {
     let settings = "GresTypes=gpu,nic\nAccountingStorageTRES=gres/gpu,gres/nic";
     let mut scene = Scene::up_with(&CONF.replace("GresTypes=gpu", settings).replace("gpu:2", "gpu:2,nic:1"));
-    scene.raise_level();
     let wanted = |name: &str, count| WantedDevices { name: name.into(), count, ..WantedDevices::default() };
     let with = |name: &str, other| PutReservation {
         nodes: None,

@@ -14,7 +14,6 @@ use super::heirs::Legacy;
 use super::settings::{name, sets_qos};
 use crate::accounting::{Group, ROOT};
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 
 /// Levels of accounts. A limit is checked on each of them.
 const LEVELS_MAX: usize = 32;
@@ -26,13 +25,7 @@ impl Draft<'_> {
         let parent = if change.parent.is_empty() { ROOT.to_owned() } else { name(&change.parent)? };
         if self.accounting.association(&parent, "", "").is_none() {
             let cluster = &self.cluster.meta.cluster_name;
-            let why = match self.cluster.has(Feature::UnknownParentText) {
-                true => format!("error: No parent account '{parent}' on cluster '{cluster}'"),
-                false => format!(
-                    "Parent account '{parent}' doesn't exist on cluster {cluster}\n        Contact your admin to add this \
-                     account.\n No associations created."
-                ),
-            };
+            let why = format!("error: No parent account '{parent}' on cluster '{cluster}'");
             return Err(Refusal::new(errno::ESLURM_INVALID_PARENT_ACCOUNT, why));
         }
         self.check_parent(&parent)?;
@@ -95,9 +88,6 @@ impl Draft<'_> {
             if let Some(parent) = &change.parent {
                 let parent = name(parent)?;
                 self.check_not_below(&parent, &account)?;
-                if parent == account {
-                    continue;
-                }
                 self.move_account(&mut row, &parent)?;
             }
             self.set_association(&mut row, &settings)?;
@@ -143,26 +133,18 @@ impl Draft<'_> {
     }
 
     fn check_not_below(&self, parent: &str, account: &str) -> Result<(), Refusal> {
-        let is_checked = self.purpose == Purpose::Plan || self.cluster.has(Feature::NoAccountBelowItsChild);
-        if is_checked && self.accounting.is_within(parent, account) {
+        if self.accounting.is_within(parent, account) {
             let values = [parent, account, &self.cluster.meta.cluster_name];
             return Err(Refusal::coded(errno::ESLURM_INVALID_PARENT_ACCOUNT, RefusalCode::ParentIsChild, values));
         }
         Ok(())
     }
 
-    /// Before [`Feature::NoAccountBelowItsChild`], a new parent that is below the account takes its place.
     fn move_account(&mut self, row: &mut AssociationRow, parent: &str) -> Result<(), Refusal> {
         self.check_parent(parent)?;
         self.require_coordinator(parent)?;
         if row.account == ROOT {
             return Err(Refusal::new(errno::ESLURM_INVALID_PARENT_ACCOUNT, "The root account has no parent."));
-        }
-        if self.accounting.is_within(parent, &row.account)
-            && let Some(below) = self.accounting.association(parent, "", "")
-        {
-            let moved = AssociationRow { parent: row.parent.clone(), ..below.row.clone() };
-            self.accounting.put_association(moved);
         }
         parent.clone_into(&mut row.parent);
         Ok(())

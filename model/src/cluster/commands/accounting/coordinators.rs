@@ -8,7 +8,6 @@ use muster_proto::durable::{AdminLevel, AssociationRow, AssociationSettings, Lim
 use super::draft::Draft;
 use crate::accounting::{Association, is_of_group};
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 
 impl Draft<'_> {
     /// `row` is the association with these settings. As in Slurm, a new association may have any limits.
@@ -17,7 +16,7 @@ impl Draft<'_> {
         row: &AssociationRow,
         settings: &AssociationSettings,
     ) -> Result<(), Refusal> {
-        if self.level() >= AdminLevel::Operator || !self.cluster.has(Feature::BoundCoordinators) {
+        if self.level() >= AdminLevel::Operator {
             return Ok(());
         }
         let mut given = settings.qos.iter().flat_map(|change| &change.add);

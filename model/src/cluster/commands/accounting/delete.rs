@@ -12,7 +12,6 @@ use super::settings::LINES_SHOWN;
 use crate::accounting::{Owner, ROOT};
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::job::Job;
 use crate::cluster::tables::loads::owner_of;
 
@@ -28,19 +27,15 @@ impl Draft<'_> {
             return Err(Refusal::new(errno::SLURM_ERROR, why));
         }
         self.check_default_accounts(&named, &BTreeSet::new())?;
-        if self.cluster.has(Feature::DefaultSubAccountsKept) {
-            let all = self.with_accounts_below(&named);
-            self.check_default_accounts(&all, &all)?;
-        }
-        let may_stay = self.cluster.has(Feature::AccountsWithoutAssociation);
+        let all = self.with_accounts_below(&named);
+        self.check_default_accounts(&all, &all)?;
         let meant: BTreeSet<String> = named.iter().filter(|_| !filter.keeps_accounts).cloned().collect();
         let mut next: Vec<String> = named.into_iter().rev().collect();
         while let Some(account) = next.pop() {
             next.extend(self.accounting.accounts_below(&account).map(str::to_owned));
             let members: Vec<AssociationRow> = self.accounting.members(&account).map(|it| it.row.clone()).collect();
             self.delete_associations(&members)?;
-            let stays = may_stay && !meant.contains(&account);
-            if !stays && self.accounting.accounts.remove(&account).is_some() {
+            if meant.contains(&account) && self.accounting.accounts.remove(&account).is_some() {
                 self.note_name(Kind::Account, &account)?;
             }
         }
@@ -84,7 +79,7 @@ impl Draft<'_> {
             rows.iter().filter(|row| self.is_default(row) && keeps_default.get(row.user.as_str()) == Some(&false));
         let advice = "You must change the default account of these users or remove the users completely from the affected \
                       clusters to allow these changes.";
-        self.refuse_defaults(lost.filter(|_| self.cluster.has(Feature::DefaultAssociationKept)), advice)
+        self.refuse_defaults(lost, advice)
     }
 
     fn is_default(&self, row: &AssociationRow) -> bool {

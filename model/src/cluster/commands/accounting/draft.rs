@@ -6,15 +6,13 @@ use muster_dialect::errno;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{
-    AccountingChange, AccountingEffect, AdminLevel, Answer, AssociationRow, AssociationSettings, ChangeAccounting,
-    Origin, PastJob, job_amendment::Field,
+    AccountingChange, AccountingEffect, AdminLevel, Answer, AssociationRow, ChangeAccounting, Origin, PastJob,
+    job_amendment::Field,
 };
 
-use super::settings::sets_qos;
 use crate::accounting::{Accounting, Group};
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 
@@ -25,7 +23,7 @@ pub const EFFECTS_MAX: usize = 10_000;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Purpose {
     Apply,
-    /// Nothing of a plan is stored. So it can refuse more and name more than apply does, at every feature level.
+    /// Nothing of a plan is stored. So it can refuse more and name more than apply does.
     Plan,
 }
 
@@ -106,13 +104,7 @@ impl<'a> Draft<'a> {
         };
         command.changes.iter().try_for_each(|change| draft.carry_out(change))?;
         let associations = &draft.accounting.associations;
-        if cluster.has(Feature::DefaultQosOfNamed) {
-            draft.check_default_qos(draft.qos_to_check.iter().filter_map(|id| associations.get(id)))?;
-        } else if command.changes.iter().any(concerns_qos) {
-            // Accounts that inherit the default are not named.
-            let named = associations.values().filter(|it| !it.row.user.is_empty() || !it.row.default_qos.is_empty());
-            draft.check_default_qos(named)?;
-        }
+        draft.check_default_qos(draft.qos_to_check.iter().filter_map(|id| associations.get(id)))?;
         Ok(draft)
     }
 
@@ -201,16 +193,4 @@ impl<'a> Draft<'a> {
 
 fn level(cluster: &Cluster, origin: &Origin) -> AdminLevel {
     if is_admin(origin) { AdminLevel::Administrator } else { cluster.accounting.admin_level(&origin.user_name) }
-}
-
-/// Whether the change may take a QOS away from an association that has it as its default.
-fn concerns_qos(change: &AccountingChange) -> bool {
-    let of = |settings: &Option<AssociationSettings>| settings.as_ref().is_some_and(sets_qos);
-    match &change.change {
-        Some(Change::AddAccounts(change)) => of(&change.settings),
-        Some(Change::AddUsers(change)) => of(&change.settings),
-        Some(Change::ModifyAccounts(change)) => of(&change.settings) || change.parent.is_some(),
-        Some(Change::ModifyUsers(change)) => of(&change.settings),
-        _ => false,
-    }
 }

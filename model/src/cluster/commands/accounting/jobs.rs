@@ -6,7 +6,6 @@ use muster_proto::durable::{ModifyJobs, job_amendment::Field};
 use super::draft::Draft;
 use crate::cluster::budget::RECORDS_AT_ONCE_MAX;
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::history::NOTE_BYTES_MAX;
 
 /// Jobs that a user changes with one command. Each change stays on disk, so a short request may not cause many.
@@ -32,7 +31,7 @@ impl Draft<'_> {
         for job in &change.jobs {
             let is_live = self.cluster.jobs.get(job.sluid).is_some_and(|job| !job.state().is_finished());
             let are_notes = fields().all(|field| !matches!(field, Field::Wckey(_) | Field::DerivedExit(_)));
-            let is_too_early = is_live && !(are_notes && self.cluster.has(Feature::NotesOfLiveJobs));
+            let is_too_early = is_live && !are_notes;
             if is_too_early || job.sluid >= self.cluster.meta.next_sluid {
                 return Err(errno::ESLURM_JOB_NOT_FINISHED.into());
             }

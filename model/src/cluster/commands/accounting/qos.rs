@@ -11,11 +11,10 @@ use super::draft::Draft;
 use super::settings::{LINES_SHOWN, name};
 use crate::accounting::{Accounting, Association, Group, NORMAL_QOS};
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 
 impl Draft<'_> {
     pub(super) fn add_qos(&mut self, change: &AddQos) -> Result<(), Refusal> {
-        self.require_right_to_qos()?;
+        self.require_administrator()?;
         for qos in &change.names {
             let qos = name(qos)?;
             if self.accounting.qos.contains_key(&qos) {
@@ -32,7 +31,7 @@ impl Draft<'_> {
     }
 
     pub(super) fn modify_qos(&mut self, change: &ModifyQos) -> Result<(), Refusal> {
-        self.require_right_to_qos()?;
+        self.require_administrator()?;
         let settings = change.settings.clone().unwrap_or_default();
         for qos in self.named_qos(&change.names)? {
             let Some(known) = self.accounting.qos.get(&qos) else { continue };
@@ -51,7 +50,7 @@ impl Draft<'_> {
     }
 
     pub(super) fn delete_qos(&mut self, names: &QosNames) -> Result<(), Refusal> {
-        self.require_right_to_qos()?;
+        self.require_administrator()?;
         for qos in self.named_qos(&names.names)? {
             if qos == NORMAL_QOS {
                 return Err(Refusal::new(errno::SLURM_ERROR, format!("The QOS '{NORMAL_QOS}' can not be removed.")));
@@ -75,18 +74,9 @@ impl Draft<'_> {
         Ok(())
     }
 
-    fn require_right_to_qos(&self) -> Result<(), Refusal> {
-        if self.cluster.has(Feature::QosByAdministrators) {
-            self.require_administrator()
-        } else {
-            self.require_operator()
-        }
-    }
-
     /// Without its QOS, a job would escape the limits of that QOS.
     fn check_unused(&self, qos: &str) -> Result<(), Refusal> {
-        let jobs = self.cluster.has(Feature::LostQos).then(|| self.some_jobs(|owner| owner.qos == qos));
-        let Some(jobs) = jobs.flatten() else { return Ok(()) };
+        let Some(jobs) = self.some_jobs(|owner| owner.qos == qos) else { return Ok(()) };
         let mut values = vec![self.cluster.meta.cluster_name.clone(), qos.to_owned()];
         for job in jobs {
             let spec = job.spec();

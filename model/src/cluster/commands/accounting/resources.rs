@@ -8,14 +8,13 @@ use muster_proto::durable::{ChangeResources, ResourceRow};
 use super::draft::Draft;
 use super::settings::name;
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 
 /// Licenses of servers. Each start of a job counts the free ones of all.
 const RESOURCES_MAX: usize = 4_096;
 
 impl Draft<'_> {
     pub(super) fn change_resources(&mut self, change: &ChangeResources) -> Result<(), Refusal> {
-        if change.how() == How::Modify && self.cluster.has(Feature::QosByAdministrators) {
+        if change.how() == How::Modify {
             self.require_operator()?;
         } else {
             self.require_administrator()?;
@@ -86,7 +85,7 @@ impl Draft<'_> {
     /// A report counts the cluster's jobs of that moment. A job that starts or ends later changes nothing of what others use.
     fn used_at_report(&self, row: &ResourceRow, change: &ChangeResources) -> Option<u64> {
         let has_numbers = change.last_consumed.or(change.count).or(change.allowed).is_some();
-        if !has_numbers || !self.cluster.has(Feature::ReportedDeficits) {
+        if !has_numbers {
             return row.used_at_report;
         }
         let license = format!("{}@{}", row.name, row.server);

@@ -6,14 +6,11 @@ use std::sync::Arc;
 use muster_dialect::errno;
 use muster_dialect::qos::QosFlag;
 use muster_dialect::tres::{TresName, split_sign};
-use muster_proto::durable::{
-    AssociationRow, AssociationSettings, Limit, LimitKind, NameChanges, QosRow, QosSettings, RefusalCode,
-};
+use muster_proto::durable::{AssociationRow, AssociationSettings, Limit, LimitKind, NameChanges, QosRow, QosSettings};
 
-use super::draft::{Draft, Purpose};
+use super::draft::Draft;
 use crate::accounting::{Association, NO_LIMIT, ROOT, apply_names, merge};
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 
 /// Longest name of an account, user or QOS, bytes.
 const NAME_BYTES_MAX: usize = 255;
@@ -44,11 +41,8 @@ impl Draft<'_> {
             change_names(&mut row.qos, change);
             self.settle_empty_qos(row);
             // If its last QOS was removed, it must not inherit that one.
-            if row.qos.is_none() && self.cluster.has(Feature::EmptyQosLists) && !change.replace {
+            if row.qos.is_none() && !change.replace {
                 change_names(&mut row.qos, change);
-            }
-            if self.purpose == Purpose::Plan && is_root(row) && row.qos.is_none() {
-                return Err(Refusal::coded(errno::ESLURM_NOT_SUPPORTED, RefusalCode::EmptyRootQosTooEarly, [""; 0]));
             }
         }
         if let Some(name) = &settings.default_qos {
@@ -62,7 +56,7 @@ impl Draft<'_> {
     /// because it would allow `normal` without one.
     pub(super) fn settle_empty_qos(&self, row: &mut AssociationRow) {
         let is_empty = row.qos.as_ref().is_none_or(|own| own.replace && own.add.is_empty());
-        if is_empty && self.cluster.has(Feature::EmptyQosLists) {
+        if is_empty {
             row.qos = if is_root(row) { Some(NameChanges { replace: true, ..NameChanges::default() }) } else { None };
         }
     }
@@ -70,11 +64,9 @@ impl Draft<'_> {
     /// A description as it is stored.
     pub(super) fn text(&self, text: &str) -> Result<String, Refusal> {
         let why = match text.chars().find(|letter| letter.is_control()) {
-            Some(letter) if self.cluster.has(Feature::ControlCharacterNamed) => {
-                format!("a text has the control character '{}'", letter.escape_debug())
-            }
+            Some(letter) => format!("a text has the control character '{}'", letter.escape_debug()),
             None if text.len() <= TEXT_BYTES_MAX => return Ok(text.to_lowercase()),
-            _ => format!("a text has more than {TEXT_BYTES_MAX} bytes"),
+            None => format!("a text has more than {TEXT_BYTES_MAX} bytes"),
         };
         Err(Refusal::new(errno::SLURM_ERROR, why))
     }
@@ -117,11 +109,7 @@ impl Draft<'_> {
     fn check_limits(&self, limits: &[Limit]) -> Result<(), Refusal> {
         for limit in limits {
             let name = match split_sign(&limit.tres) {
-                Some((_, name)) if self.cluster.has(Feature::RelativeLimits) && !name.is_empty() => name,
-                Some(_) if self.purpose == Purpose::Plan => {
-                    let why = format!("+= and -= need feature level {}", Feature::RelativeLimits.level());
-                    return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
-                }
+                Some((_, name)) if !name.is_empty() => name,
                 _ => &limit.tres,
             };
             if limit.kind() == LimitKind::Unspecified || (!name.is_empty() && TresName::parse(name).is_none()) {

@@ -13,7 +13,6 @@ use super::draft::{Draft, Purpose};
 use super::settings::{name, sets_qos};
 use crate::accounting::Group;
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 
 impl Draft<'_> {
     pub(super) fn add_users(&mut self, change: &AddUsers) -> Result<(), Refusal> {
@@ -89,11 +88,9 @@ impl Draft<'_> {
             if self.accounting.association(account, user, partition).is_some() {
                 continue;
             }
-            if !partition.is_empty() && self.cluster.partitions.get(partition).is_none() {
-                // As in Slurm, the partition may be one of the past or of the future.
-                if !self.cluster.has(Feature::AssociationsOfAnyPartition) || name(partition).is_err() {
-                    return Err(errno::ESLURM_INVALID_PARTITION_NAME.into());
-                }
+            // As in Slurm, the partition may be one of the past or of the future.
+            if !partition.is_empty() && self.cluster.partitions.get(partition).is_none() && name(partition).is_err() {
+                return Err(errno::ESLURM_INVALID_PARTITION_NAME.into());
             }
             let association = self.mint_association();
             let mut row = AssociationRow {
@@ -118,7 +115,7 @@ impl Draft<'_> {
     /// Every user and association that is named counts as changed, also if it already was as it is to be.
     pub(super) fn modify_users(&mut self, change: &ModifyUsers) -> Result<(), Refusal> {
         let filter = change.filter.clone().unwrap_or_default();
-        // The sacctmgr of 0.3.0 and before sends no name for an empty one. It asks for a plan before each change.
+        // An empty list means all users, and one slip must not make them all administrators.
         if self.purpose == Purpose::Plan && change.admin_level.is_some() && filter.users.is_empty() {
             return Err(Refusal::coded(errno::SLURM_ERROR, RefusalCode::AdminLevelWithoutNames, [""; 0]));
         }
@@ -222,9 +219,7 @@ impl Draft<'_> {
         for row in self.user_associations(&filter)? {
             self.accounting.put_association(AssociationRow { user: new_name.to_owned(), ..row });
         }
-        if self.cluster.has(Feature::RenamedCoordinators) {
-            self.rename_coordinator(user, new_name);
-        }
+        self.rename_coordinator(user, new_name);
         Ok(())
     }
 

@@ -11,7 +11,6 @@ use muster_proto::durable::{
 
 use super::report::row_of;
 use super::steps::has_batch_step;
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::{Ending, clear_plan};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{is_ending, is_suspended};
@@ -48,7 +47,7 @@ impl Cluster {
         }
         self.make_room_for(found, spec)?;
         let inventory = self.inventory();
-        let partition = inventory.partitions.get(&found.partition).filter(|_| self.has(Feature::Topologies));
+        let partition = inventory.partitions.get(&found.partition);
         let exclusive_topology = partition.and_then(|it| exclusive_topology(&spec.request, it));
         let allocation = Allocation {
             partition: found.partition.clone(),

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use muster_dialect::state::JobState;
 use muster_proto::durable::{BlobRef, EndCause, JobKind, JobRow, JobSpec, NodeAttempt, NodePhase};
 
+use crate::cluster::bounds;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, node_is_over};
@@ -104,7 +105,7 @@ impl Cluster {
     fn job_without_script(&mut self, own: JobRow, found: &NodeAttempt, spec: &JobSpec) -> Result<Job, &'static str> {
         let mut spec = JobSpec { requeue: Some(false), dependency: None, cron: false, ..spec.clone() };
         (spec.script, spec.exec.environment) = ((spec.kind() == JobKind::Batch).then(BlobRef::default), None);
-        self.check_job_bounds(&spec).map_err(|_| "its texts are too long")?;
+        bounds::check(bounds::JOB, &spec).map_err(|_| "its texts are too long")?;
         let of_array = self.jobs.of_array(found.array_job_id).next().map(|job| job.row.array_sluid);
         let is_task = found.array_task.is_some() && found.array_job_id != 0;
         let start_ms = found.start_ms.min(self.now_ms());

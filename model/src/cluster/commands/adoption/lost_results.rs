@@ -8,7 +8,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use muster_proto::durable::adoption_row::Outcome;
 use muster_proto::durable::{AdoptAttempts, AdoptionRow};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::hold::count_from;
 use crate::cluster::lifecycle::lost_result::row_of_job;
 use crate::cluster::tables::cluster::Cluster;
@@ -24,13 +23,10 @@ impl Cluster {
         let is_older = |job: &Job| job.newest_attempt().is_none_or(|newest| newest.number < number);
         let job = self.jobs.get(sluid).filter(|job| self.is_restored(job) && is_older(job));
         let Some(job) = job.filter(|_| number < u32::MAX / 2).cloned() else { return };
-        if self.has(Feature::LostRunsInJobs) && !self.jobs.components(&job).all(|it| it.is_startable()) {
+        if !self.jobs.components(&job).all(|it| it.is_startable()) {
             return self.note_lost_attempt(&job, number);
         }
-        if !job.is_startable() {
-            return self.note_in_list(&job, number);
-        }
-        let is_skipped = self.has(Feature::HoldLostResults) && self.skip_cron_run(&job);
+        let is_skipped = self.skip_cron_run(&job);
         if !is_skipped {
             self.note_adoption(AdoptionRow { attempt: number, ..row_of_job(&job, Outcome::Held) });
         }
@@ -49,15 +45,6 @@ impl Cluster {
         }
         if !job.spec().cron && self.jobs.components(job).any(|it| !it.state().is_finished()) {
             self.note_adoption(AdoptionRow { attempt: number, ..row_of_job(job, Outcome::Held) });
-        }
-    }
-
-    /// At feature level 5, the list of the restore keeps the number until the earlier attempt is over.
-    fn note_in_list(&mut self, job: &Job, number: u32) {
-        let is_news = self.adoptions.get(&job.sluid()).map_or(self.has_room_to_adopt(), |noted| noted.attempt < number);
-        if self.has(Feature::LostRunsListed) && !job.is_het() && job.live_attempt().is_some() && is_news {
-            let row = AdoptionRow { attempt: number, ..row_of_job(job, Outcome::Held) };
-            self.adoptions.put(job.sluid(), row, &mut self.changed);
         }
     }
 

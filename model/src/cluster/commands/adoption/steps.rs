@@ -5,7 +5,6 @@ use muster_proto::durable::{
     NodeAttempt, NodeStep, RecordStepExit, StepExit, StepNode, StepProgress, StepRecord, StepSpec, StepState,
 };
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, allocations};
 use crate::cluster::tables::step::{ENDED_STEPS_MAX, one_task_on, with};
@@ -45,9 +44,7 @@ impl Cluster {
     /// Whether the job may have had this step, which has left the memory since. Its row must not be written twice.
     fn may_be_in_history(&self, job: &Job, step_id: u32) -> bool {
         let steps = job.steps();
-        self.has(Feature::AllStepsKept)
-            && step_id < steps.next_number()
-            && steps.oldest_beyond(ENDED_STEPS_MAX - 1).is_some()
+        step_id < steps.next_number() && steps.oldest_beyond(ENDED_STEPS_MAX - 1).is_some()
     }
 
     /// Adds the step, or this node to it.

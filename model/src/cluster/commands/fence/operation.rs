@@ -27,7 +27,6 @@ use muster_proto::durable::{
 use crate::cluster::command_result::{CommandResult, Refusal, ReportResult, done, require_admin, stale};
 use crate::cluster::commands::fence::guard::Obstacle;
 use crate::cluster::duties::fences::calls_over_ms;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 
@@ -157,9 +156,7 @@ impl Cluster {
             row.deadline_ms = deadline_ms;
             row.level = level;
         });
-        if self.has(Feature::FenceCallers) {
-            self.name_caller(&row, command);
-        }
+        self.name_caller(&row, command);
         Ok(Answer { count: 1, ..done() })
     }
 

@@ -8,6 +8,7 @@ use muster_proto::import::{IMPORTED_AT_ONCE_MAX, IMPORTED_HOURS_MAX};
 
 use super::reports::{ImportedReports, counted_once};
 use crate::accounting::Group;
+use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
@@ -43,8 +44,8 @@ impl Cluster {
         meta.imported_until_s = meta.imported_until_s.max(command.history_until_s);
         meta.next_job_id = meta.next_job_id.max(command.next_job_id);
         let count = match command.stage {
-            Some(stage) if self.has(Feature::MoveInStages) => self.note_stage(stage, command.next_job_id),
-            _ => command.runs.len() as u32,
+            Some(stage) => self.note_stage(stage, command.next_job_id),
+            None => command.runs.len() as u32,
         };
         Ok(Answer { count, version: self.meta.imported_until_s, ..done() })
     }
@@ -73,7 +74,7 @@ impl Cluster {
         {
             return refuse("the times or ids of an imported record are not valid");
         }
-        command.runs.iter().flat_map(|run| &run.spec).try_for_each(|spec| self.check_job_bounds(spec))
+        command.runs.iter().flat_map(|run| &run.spec).try_for_each(|spec| bounds::check(bounds::JOB, spec))
     }
 
     /// Usage that jobs of this cluster have caused stays.

@@ -6,7 +6,6 @@ use muster_dialect::errno;
 use muster_proto::durable::{JobSpec, Request};
 
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::config::{EnforceLimits, Partition};
 use crate::placement::feasible::check_names;
@@ -54,7 +53,7 @@ impl Cluster {
     pub(crate) fn follow_alternates(&self, spec: &mut JobSpec) {
         let named = self.partitions.get(&spec.policy.partitions);
         let first = named.or_else(|| self.partitions.default().filter(|_| spec.policy.partitions.is_empty()));
-        let Some(first) = first.filter(|it| self.has(Feature::AlternatePartitions) && !it.state.accepts_jobs()) else {
+        let Some(first) = first.filter(|it| !it.state.accepts_jobs()) else {
             return;
         };
         let chain = std::iter::successors(Some(first), |it| self.partitions.get(&it.alternate));
@@ -67,21 +66,20 @@ impl Cluster {
     pub(crate) fn check_partitions(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) -> Result<(), Refusal> {
         let class = JobClass::of(spec);
         // One partition that admits the user is enough. The job never starts in the others.
-        let is_admitted = self.has(Feature::AnyPartitionAdmits)
-            && self.settings().is_some_and(|settings| settings.enforce_part_limits != EnforceLimits::All)
+        let is_admitted = self.settings().is_some_and(|settings| settings.enforce_part_limits != EnforceLimits::All)
             && partitions.iter().any(|rules| partition::admits_user(&class, rules).is_ok());
         for rules in partitions {
             if !is_admitted {
                 partition::admits_user(&class, rules)?;
             }
             partition::takes_new_jobs(rules, spec.timing.immediate)?;
-            if self.has(Feature::AllocNodes) && rules.alloc_nodes.is_some() && !rules.lists_host(&spec.alloc_host) {
+            if rules.alloc_nodes.is_some() && !rules.lists_host(&spec.alloc_host) {
                 let why = format!("AllocNodes of the partition {} does not name {}", rules.name, spec.alloc_host);
                 return Err(Refusal::new(errno::ESLURM_ACCESS_DENIED, why));
             }
         }
         let lacks_reservation = class.reservation.is_empty() && partitions.iter().all(|it| it.requires_reservation);
-        if lacks_reservation && self.has(Feature::RequiredReservations) {
+        if lacks_reservation {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
         }
         if spec.timing.time_limit_s.is_none() {

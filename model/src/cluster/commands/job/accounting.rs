@@ -81,9 +81,7 @@ impl Cluster {
 
     /// The limits of such a QOS are shares of its partition, so they would mean something else for a job that names it.
     fn is_share_of_partition(&self, qos: &Qos) -> bool {
-        self.has(Feature::RelativeMinutes)
-            && qos.has(QosFlag::Relative)
-            && self.partitions.iter().any(|rules| rules.qos == qos.row.name)
+        qos.has(QosFlag::Relative) && self.partitions.iter().any(|rules| rules.qos == qos.row.name)
     }
 
     /// A job without a key gets the user's default, with a `*` before it.
@@ -119,7 +117,7 @@ impl Cluster {
         check.may_submit(&owner, tasks, counted)?;
         if owner.qos(&self.accounting).any(|qos| qos.has(QosFlag::DenyOnLimit)) {
             let mut least = Demand::least(&class, partition, &inventory);
-            if self.has(Feature::MinimumOfRanges) && !least.tres.gres.is_empty() {
+            if !least.tres.gres.is_empty() {
                 least.of_most_nodes = Some(Demand::with_nodes(1, &class, partition, &inventory));
             }
             check.may_ever_start(&owner, &least)?;

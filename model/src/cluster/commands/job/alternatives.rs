@@ -12,7 +12,6 @@ use super::update_fields::Changes;
 use crate::accounting::Accounting;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -31,7 +30,7 @@ impl Cluster {
     /// Keeps the first of several licenses. Each of them must exist.
     pub(super) fn take_license_list(&self, spec: &mut JobSpec) -> Result<(), Refusal> {
         let list = spec.request.licenses.clone();
-        if !self.has(Feature::Alternatives) || !list.contains('|') {
+        if !list.contains('|') {
             return Ok(());
         }
         let (all, entries) = (FreeLicenses(self.inventory().licenses.clone()), Vec::from_iter(list.split('|')));
@@ -47,7 +46,7 @@ impl Cluster {
     /// Keeps the QOS of the highest priority that takes the job. The user must have each of them.
     pub(super) fn take_qos_list(&self, spec: &mut JobSpec, partitions: &[Arc<Partition>]) -> Result<(), Refusal> {
         let list = spec.policy.qos.to_lowercase();
-        if !self.has(Feature::Alternatives) || !self.is_accounting() || !list.contains(',') {
+        if !self.is_accounting() || !list.contains(',') {
             return Ok(());
         }
         if list.split(',').count() > ALTERNATIVES_MAX || list.split(',').any(str::is_empty) {

@@ -14,7 +14,6 @@ use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::commands::job::selection::Selection;
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::target::SomeOf;
 use crate::cluster::tables::cluster::Cluster;
@@ -178,7 +177,7 @@ impl Cluster {
     }
 
     fn note_stop_signal(&mut self, job: &Job, signal: u32) {
-        if matches!(signal, SIGTERM | SIGKILL) && job.recovers() && self.has(Feature::StoppedRuns) {
+        if matches!(signal, SIGTERM | SIGKILL) && job.recovers() {
             let now_ms = self.now_ms();
             self.edit_attempt(job.sluid(), |attempt| attempt.stop_signal_ms = now_ms);
         }
@@ -187,13 +186,12 @@ impl Cluster {
     pub(crate) fn signal_step(&mut self, origin: &Origin, command: &SignalStep) -> CommandResult {
         let job = self.jobs.get(command.sluid).cloned().ok_or(errno::ESLURM_INVALID_JOB_ID)?;
         self.check_control(origin, &job)?;
-        if self.has(Feature::StepsOfOwnRun) && job.has_run_after(command.attempt) {
+        if job.has_run_after(command.attempt) {
             return Err(errno::ESLURM_ALREADY_DONE.into());
         }
         if !command.cancels_job {
             self.signal_one_step(origin, &job, command.step_id, command.signal, command.end)?;
-        } else if self.has(Feature::InterruptCancels) && job.kind() == JobKind::Run && job.state() == JobState::Running
-        {
+        } else if job.kind() == JobKind::Run && job.state() == JobState::Running {
             self.edit_attempt(job.sluid(), |attempt| attempt.is_cancelled_by_srun = true);
         }
         Ok(done())
@@ -264,6 +262,6 @@ fn sent_by(origin: &Origin, signal: u32) -> PendingSignal {
 }
 
 /// Whether the command only sends a signal, and does not end the job.
-pub(super) fn is_signal(command: &CancelJobs) -> bool {
+fn is_signal(command: &CancelJobs) -> bool {
     command.signal != 0 && (command.signal != SIGKILL || command.batch_only || command.full)
 }

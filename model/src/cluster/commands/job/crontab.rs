@@ -3,12 +3,9 @@
 use muster_dialect::cron::{ENTRIES_MAX, TEXT_BYTES_MAX};
 use muster_dialect::errno;
 use muster_dialect::state::{JobState, Reason};
-use muster_proto::durable::{
-    CronEntry, CronJob, CrontabRow, JobKind, JobSpec, Origin, PutCrontab, dependency_term::Kind,
-};
+use muster_proto::durable::{CronEntry, CronJob, CrontabRow, JobKind, JobSpec, Origin, PutCrontab};
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 impl Cluster {
@@ -52,15 +49,11 @@ impl Cluster {
         let repeats = |spec: &JobSpec| {
             spec.cron && spec.identity.uid == user && spec.kind() == JobKind::Batch && spec.array.is_none()
         };
-        // A dependency is dropped once it is met, so this one holds for the first run only. Runs of one entry never overlap.
-        let mut terms = submit.spec.iter().flat_map(|spec| &spec.dependency).flat_map(|it| &it.terms);
-        let is_singleton = terms.any(|term| term.kind() == Kind::Singleton);
-        let answer = match submit.spec.as_ref().is_some_and(repeats) {
-            true if is_singleton && !self.has(Feature::SingletonInCrontab) => {
-                Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, "--dependency=singleton is not supported in a crontab"))
-            }
-            true => self.submit_job(origin, submit),
-            false => Err(errno::ESLURM_NOT_SUPPORTED.into()),
+        // A dependency is dropped once it is met, so it holds for the first run only. Runs of one entry never overlap.
+        let answer = if submit.spec.as_ref().is_some_and(repeats) {
+            self.submit_job(origin, submit)
+        } else {
+            Err(errno::ESLURM_NOT_SUPPORTED.into())
         };
         let line = u64::from(entry.last_line) + 1;
         let answer = answer

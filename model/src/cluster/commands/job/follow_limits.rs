@@ -9,7 +9,6 @@ use muster_proto::durable::Answer;
 use crate::accounting::Accounting;
 use crate::cluster::budget::{Budget, RECORDS_AT_ONCE_MAX};
 use crate::cluster::command_result::{CommandResult, done};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::job_limits::{follows_limits, waits};
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -40,12 +39,9 @@ pub struct OutdatedJobs {
 }
 
 impl Cluster {
-    /// `None`: jobs do not follow their limits at this feature level.
-    pub fn limit_sources(&self) -> Option<LimitSources> {
-        self.has(Feature::FollowedLimits).then(|| LimitSources {
-            accounting: self.accounting.clone(),
-            partitions: self.partitions.iter().cloned().collect(),
-        })
+    /// What the limits of waiting jobs come from now.
+    pub fn limit_sources(&self) -> LimitSources {
+        LimitSources { accounting: self.accounting.clone(), partitions: self.partitions.iter().cloned().collect() }
     }
 
     /// The next waiting jobs after the sluid `after` that `FollowLimits` would change.

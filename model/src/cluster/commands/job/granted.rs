@@ -4,7 +4,6 @@ use muster_proto::durable::{Granted, JobField, JobSpec, Origin};
 
 use super::update_fields::Changes;
 use crate::cluster::command_result::is_admin;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 /// The fields with which an operator sets the job's CPUs.
@@ -34,9 +33,6 @@ const OTHER_SIZES: [JobField; 9] = [
 impl Cluster {
     /// A value is granted while an operator was the last to set it. So its user cannot widen the exception, or take it elsewhere.
     pub(super) fn note_grants(&self, origin: &Origin, changes: &Changes<'_>, spec: &mut JobSpec) {
-        if !self.has(Feature::GrantedValues) {
-            return;
-        }
         let is_operator = is_admin(origin);
         let is_moved = [JobField::Account, JobField::Qos, JobField::Partitions].into_iter().any(|it| changes.has(it));
         let mut granted = spec.policy.granted.filter(|_| is_operator || !is_moved).unwrap_or_default();

@@ -5,7 +5,6 @@ use muster_proto::durable::{HoldKind, JobField, JobRow, Origin};
 
 use super::update_fields::Changes;
 use crate::cluster::command_result::is_admin;
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::cluster::Cluster;
 use crate::policy::Readiness;
@@ -24,10 +23,9 @@ impl Cluster {
             (Some(true), _) | (None, Some(0)) => {
                 let kind = if by_user { HoldKind::User } else { HoldKind::Admin };
                 let by_admin = is_admin(origin);
-                let held_by = self.has(Feature::CausesKept).then_some(origin.uid);
                 self.edit_job(sluid, |row| {
                     hold(row, kind, by_admin);
-                    row.held_by = held_by;
+                    row.held_by = Some(origin.uid);
                 });
             }
             (Some(false), _) if held => {

@@ -4,7 +4,6 @@ use muster_dialect::time::long;
 use muster_proto::durable::{ActOnIdleGpus, Attempt, AutomaticRule, EndCause, IdleGpus, Origin, Suspicion};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::automation::HELD_BACK;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
@@ -21,13 +20,9 @@ impl Cluster {
         // A warning counts only for the idle time in which it was given.
         let warned_ms = self.idle_warning_ms(attempt, grace_s);
         let warned_ms = warned_ms.filter(|warned_ms| now.saturating_sub(*warned_ms) <= idle_ms);
-        let announced_s = if self.has(Feature::StrictEvidence) { grace_s } else { 0 };
         match (warned_ms, command.ends) {
             (None, false) => {
-                self.note_idle_gpus(
-                    sluid,
-                    IdleGpus { warned_ms: now, idle_ms, has_ended_job: false, grace_s: announced_s },
-                );
+                self.note_idle_gpus(sluid, IdleGpus { warned_ms: now, idle_ms, has_ended_job: false, grace_s });
                 let warning = warning(idle_ms, grace_s);
                 self.send_warning_mail(sluid, &warning);
                 // A job without a step has no output. Its owner gets the mail.
@@ -37,7 +32,7 @@ impl Cluster {
                 if !self.permit(Suspicion { lasted_ms: idle_ms, ..Suspicion::of_job(AutomaticRule::IdleGpus, sluid) }) {
                     return Err(stale(HELD_BACK));
                 }
-                self.note_idle_gpus(sluid, IdleGpus { warned_ms, idle_ms, has_ended_job: true, grace_s: announced_s });
+                self.note_idle_gpus(sluid, IdleGpus { warned_ms, idle_ms, has_ended_job: true, grace_s });
                 self.end_work(sluid, Ending { by_uid: Some(0), ..Ending::of(EndCause::Cancelled) });
             }
             (Some(_), _) | (None, true) => return Err(stale("the warning was given, or is not old enough")),
@@ -48,7 +43,7 @@ impl Cluster {
     /// When the owner got a warning that holds for this grace time. If it has announced a later end or none, it does not.
     pub fn idle_warning_ms(&self, attempt: &Attempt, grace_s: u32) -> Option<u64> {
         let warning = attempt.idle_gpus.as_ref()?;
-        let holds = grace_s == 0 || (1..=grace_s).contains(&warning.grace_s) || !self.has(Feature::StrictEvidence);
+        let holds = grace_s == 0 || (1..=grace_s).contains(&warning.grace_s);
         holds.then_some(warning.warned_ms)
     }
 

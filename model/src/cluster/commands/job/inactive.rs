@@ -4,7 +4,6 @@ use muster_dialect::state::Reason;
 use muster_proto::durable::{AutomaticRule, EndCause, EndInactiveJob, JobKind, Suspicion};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::automation::HELD_BACK;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
@@ -15,7 +14,7 @@ impl Cluster {
         let limit = self.config()?.conf.inactive_limit()?;
         let job = self.jobs.get(command.sluid).filter(|job| job.running_attempt().is_some() && !job.runs_tasks())?;
         let is_exempt = job.kind() == JobKind::Batch || self.partitions.get(&job.row.last_partition)?.root_only;
-        if !self.has(Feature::InactiveLimit) || is_exempt || u128::from(command.silent_ms) < limit.as_millis() {
+        if is_exempt || u128::from(command.silent_ms) < limit.as_millis() {
             return None;
         }
         Some(Suspicion { lasted_ms: command.silent_ms, ..Suspicion::of_job(AutomaticRule::Inactive, command.sluid) })

@@ -5,7 +5,6 @@ mod accounting;
 mod alternatives;
 mod buffers;
 pub(crate) mod cancel;
-pub(crate) mod cancel_by_ids;
 mod crontab;
 mod external;
 pub(crate) mod filtered;

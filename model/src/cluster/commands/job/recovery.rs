@@ -7,7 +7,6 @@ use muster_proto::durable::{
 };
 
 use crate::cluster::command_result::{Refusal, ReportResult, done, stale};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::automation::HELD_BACK;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
@@ -52,11 +51,7 @@ impl Cluster {
     pub(crate) fn take_recovery_of_step(&mut self, sluid: u64, step: &StepSpec) {
         let Some(job) = self.jobs.get(sluid) else { return };
         let auto_resume = job.spec().auto_resume || step.auto_resume;
-        let hang_timeout_s = if step.hang_timeout_s == 0 || self.has(Feature::StrictEvidence) {
-            job.spec().hang_timeout_s.max(step.hang_timeout_s)
-        } else {
-            step.hang_timeout_s
-        };
+        let hang_timeout_s = job.spec().hang_timeout_s.max(step.hang_timeout_s);
         if auto_resume != job.spec().auto_resume || hang_timeout_s != job.spec().hang_timeout_s {
             self.edit_job_and_spec(sluid, |_, spec| {
                 spec.auto_resume = auto_resume;
@@ -68,7 +63,7 @@ impl Cluster {
 
     /// Gives the time-out to all components, so that the nodes of each measure their progress.
     pub(super) fn share_hang_timeout(&mut self, sluid: u64, hang_timeout_s: u32) {
-        if hang_timeout_s == 0 || !self.has(Feature::StrictEvidence) {
+        if hang_timeout_s == 0 {
             return;
         }
         for component in self.jobs.get(sluid).map(|job| job.components()).unwrap_or_default() {

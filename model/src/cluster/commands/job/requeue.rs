@@ -7,7 +7,6 @@ use muster_proto::durable::{EndCause, HoldKind, JobKind, Origin, RefusalCode, Re
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::cluster::Cluster;
@@ -35,7 +34,7 @@ impl Cluster {
             let Some(job) = self.jobs.get(sluid).filter(|job| job.row.het_offset == 0).cloned() else { continue };
             self.jobs.components(&job).try_for_each(|component| self.check_control(origin, component))?;
             let is_part = !some_tasks.is_empty() && job.state().is_finished();
-            if is_part && !command.incomplete && self.has(Feature::RequeuedArrays) {
+            if is_part && !command.incomplete {
                 let refusal = Refusal::coded(errno::ESLURM_NOT_SUPPORTED, RefusalCode::PartOfCancelledArray, [""; 0]);
                 result = result.and(Err(refusal));
             } else if !command.incomplete || matches!(job.state(), JobState::Running | JobState::Suspended) {
@@ -62,6 +61,7 @@ impl Cluster {
     }
 
     fn check_requeue(&self, job: &Job) -> Result<(), Refusal> {
+        let script_is_gone = || Refusal::coded(errno::ESLURM_JOB_SCRIPT_MISSING, RefusalCode::ScriptNotKept, [""; 0]);
         match job.state() {
             _ if job.kind() != JobKind::Batch => Err(errno::ESLURM_BATCH_ONLY.into()),
             // As in Slurm, `--no-requeue` applies to administrators too, in every state. They can set `Requeue=1` first.
@@ -69,15 +69,13 @@ impl Cluster {
             JobState::Pending => Err(errno::ESLURM_JOB_PENDING.into()),
             JobState::Running | JobState::Suspended => Ok(()),
             // A job that ended while it waited may have dropped its script.
-            _ if job.spec().script.is_none() => Err(self.script_is_gone()),
-            _ if job.row.buffer.is_some() && job.shown_attempt().is_none() => Err(self.script_is_gone()),
+            _ if job.spec().script.is_none() => Err(script_is_gone()),
+            _ if job.row.buffer.is_some() && job.shown_attempt().is_none() => Err(script_is_gone()),
             _ => {
-                if self.has(Feature::CancelledKeepScripts) {
-                    // A job that never ran still has its dependencies.
-                    self.check_results_known(job)?;
-                    self.check_dependency_room(job.spec())?;
-                    self.check_circle(job, None, job.spec())?;
-                }
+                // A job that never ran still has its dependencies.
+                self.check_results_known(job)?;
+                self.check_dependency_room(job.spec())?;
+                self.check_circle(job, None, job.spec())?;
                 let jobs =
                     if job.is_array() { array::count(&job.row.pending_tasks) } else { job.row.het_size.max(1).into() };
                 self.check_account_limits(job.spec(), jobs, &[])
@@ -96,13 +94,6 @@ impl Cluster {
         Ok(())
     }
 
-    fn script_is_gone(&self) -> Refusal {
-        if !self.has(Feature::CancelledKeepScripts) {
-            return errno::ESLURM_JOB_SCRIPT_MISSING.into();
-        }
-        Refusal::coded(errno::ESLURM_JOB_SCRIPT_MISSING, RefusalCode::ScriptNotKept, [""; 0])
-    }
-
     /// The script has ended. Requeues the job if the site wants that for this exit code, and returns whether it did.
     pub(crate) fn requeue_by_exit(&mut self, job: &Job, wait_status: u32, at_ms: Option<u64>) -> bool {
         let Some(config) = self.config().filter(|_| wait_status & 0x7f == 0) else { return false };
@@ -110,7 +101,6 @@ impl Cluster {
         let (again, held) = (has(&config.conf.requeue_exit), has(&config.conf.requeue_exit_hold));
         let requeues = (again || held) && self.jobs.components(job).all(|it| it.may_requeue());
         if requeues {
-            let at_ms = if self.has(Feature::SilentRuns) { at_ms } else { None };
             let ending = Ending { wait_status, at_ms, ..Ending::of(EndCause::Requeued) };
             self.put_back(job, ending, (!again).then_some(HoldKind::User), !again);
         }

@@ -10,7 +10,6 @@ use muster_proto::durable::{CancelJobs, Origin};
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::is_admin;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 
@@ -42,8 +41,6 @@ pub fn conditions_of(command: &CancelJobs) -> Result<JobConditions, ConditionErr
 pub(crate) struct Selection<'a> {
     pub(crate) command: &'a CancelJobs,
     conditions: Result<JobConditions, ConditionError>,
-    /// [`Feature::ExactCancel`] is in force.
-    is_exact: bool,
     /// Node indices; `None`: any node.
     nodes: Option<BTreeSet<u32>>,
 }
@@ -53,17 +50,12 @@ impl<'a> Selection<'a> {
         Self {
             command,
             conditions: conditions_of(command),
-            is_exact: cluster.has(Feature::ExactCancel),
             nodes: (!command.nodes.is_empty()).then(|| indexes_of(cluster, &command.nodes)),
         }
     }
 
-    pub(crate) fn has(&self, job: &Job) -> bool {
-        if self.is_exact { self.has_exactly(job) } else { self.has_by_request(job) }
-    }
-
     /// The leader refuses a command that has a wrong condition or names nothing. Here it selects no job.
-    pub(super) fn has_exactly(&self, job: &Job) -> bool {
+    pub(crate) fn has(&self, job: &Job) -> bool {
         let Ok(conditions) = &self.conditions else { return false };
         if conditions.are_absent() {
             return !self.command.targets.is_empty();
@@ -73,26 +65,6 @@ impl<'a> Selection<'a> {
         conditions.select(&properties(job), |_| {
             allocation.is_some_and(|it| it.nodes.iter().any(|share| is_wanted(share.node)))
         })
-    }
-
-    /// The rule below [`Feature::ExactCancel`]. It looks at what a job has asked for, also after its start.
-    pub(super) fn has_by_request(&self, job: &Job) -> bool {
-        let (command, spec) = (self.command, job.spec());
-        let text = |wanted: &str, has: &str| wanted.is_empty() || wanted == has;
-        let partition =
-            |wanted: &str| wanted.is_empty() || spec.policy.partitions.split(',').any(|name| name == wanted);
-        command.user.is_none_or(|user| user == spec.identity.uid)
-            && text(&command.account, &spec.policy.account)
-            && text(&command.name, &spec.name)
-            && partition(&command.partition)
-            && text(&command.qos, &spec.policy.qos)
-            && (command.reservation.is_empty()
-                || job.own_reservation() == Some(&command.reservation)
-                || spec.policy.reservation.split(',').any(|name| name == command.reservation))
-            && text(&command.wckey, &spec.policy.wckey)
-            && (command.states.is_empty()
-                || command.states.iter().any(|state| state.eq_ignore_ascii_case(job.state().long())))
-            && self.nodes.as_ref().is_none_or(|nodes| is_on(job, nodes))
     }
 }
 
@@ -125,10 +97,6 @@ fn indexes_of(cluster: &Cluster, hosts: &str) -> BTreeSet<u32> {
         ControlFlow::<()>::Continue(())
     });
     if read.is_ok() { indexes } else { BTreeSet::new() }
-}
-
-fn is_on(job: &Job, nodes: &BTreeSet<u32>) -> bool {
-    job.live_attempt().is_some_and(|attempt| attempt.nodes.iter().any(|part| nodes.contains(&part.node)))
 }
 
 impl Cluster {

@@ -1,40 +1,22 @@
 //! Applies the rules of [`partition_sizing`] at a submit, an update and a start.
 
 use std::borrow::Cow;
-use std::sync::Arc;
 
 use muster_dialect::state::JobState;
 use muster_proto::durable::JobSpec;
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
-use crate::config::Partition;
-use crate::policy::memory::spread_memory;
 use crate::policy::partition_sizing;
-use crate::policy::site_defaults::size_by_gpus;
 
 impl Cluster {
-    pub(super) fn size_new_request(&self, spec: &mut JobSpec, first: Option<&Arc<Partition>>) {
-        let inventory = self.borrow_inventory();
-        if self.has(Feature::RulesOfChosenPartition) {
-            return partition_sizing::size_new(&mut spec.request, &spec.policy.partitions, inventory);
-        }
-        if let Some(first) = first.and_then(|first| inventory.partitions.get(&first.name)) {
-            size_by_gpus(&mut spec.request, first.gpu_defaults);
-        }
-        self.spread_by_smallest_limit(spec);
+    pub(super) fn size_new_request(&self, spec: &mut JobSpec) {
+        partition_sizing::size_new(&mut spec.request, &spec.policy.partitions, self.borrow_inventory());
     }
 
     /// `spec` is that of `job` after an update.
     pub(super) fn size_changed_request(&self, job: &Job, spec: &mut JobSpec) {
         let has_new_request = spec.request != *job.request();
-        if !self.has(Feature::RulesOfChosenPartition) {
-            if has_new_request {
-                self.spread_by_smallest_limit(spec);
-            }
-            return;
-        }
         let partitions = &spec.policy.partitions;
         if job.state() == JobState::Pending && (has_new_request || *partitions != job.spec().policy.partitions) {
             partition_sizing::size_changed(&mut spec.request, job.request(), partitions, self.borrow_inventory());
@@ -49,11 +31,5 @@ impl Cluster {
         if request != *job.request() {
             self.edit_job_and_spec(sluid, |_, spec| spec.request = request);
         }
-    }
-
-    /// The rule before [`Feature::RulesOfChosenPartition`].
-    fn spread_by_smallest_limit(&self, spec: &mut JobSpec) {
-        let partitions: Vec<&str> = spec.policy.partitions.split(',').collect();
-        spread_memory(self.borrow_inventory(), &partitions, &mut spec.request);
     }
 }

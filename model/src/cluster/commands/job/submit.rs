@@ -13,7 +13,7 @@ use super::external::check_external;
 use super::filtered::{filter_message, is_privileged};
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::feature::Feature;
+use crate::cluster::lifecycle::mail::address_warning;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -35,7 +35,7 @@ impl Cluster {
         self.check_dependency_room(&spec)?;
         let job = self.first_record(is_privileged, spec, pending_tasks);
         self.keep_blobs(command, job.spec())?;
-        let message = filter_message(command.filtered.as_ref()) + &self.address_warning(&job.spec().notify);
+        let message = filter_message(command.filtered.as_ref()) + &address_warning(&job.spec().notify);
         let answer = Answer { sluid: job.sluid(), job_id: job.row.job_id, message, ..done() };
         self.counters().submitted += 1;
         let startable_now = job.row.eligible_ms != 0 && job.row.eligible_ms <= self.now_ms();
@@ -69,8 +69,8 @@ impl Cluster {
         self.check_submitter(origin, spec, is_privileged)?;
         check_external(origin, spec)?;
         bounds::shorten(spec);
-        self.check_job_bounds(spec)?;
-        spec.defaults = self.has(Feature::RequestDetails).then(|| defaults(spec));
+        bounds::check(bounds::JOB, spec)?;
+        spec.defaults = Some(defaults(spec));
         self.complete_request(spec)?;
         self.choose_reserved_partition(spec);
         self.follow_alternates(spec);
@@ -80,7 +80,7 @@ impl Cluster {
         self.check_recovery(spec)?;
         self.take_license_list(spec)?;
         let has_default = partitions.first().is_some_and(|first| first.default_time_s.is_some());
-        let follows_limits = spec.timing.time_limit_s.is_none() && !has_default && self.has(Feature::FollowedLimits);
+        let follows_limits = spec.timing.time_limit_s.is_none() && !has_default;
         self.replace_foreign_account(spec, &partitions);
         self.take_qos_list(spec, &partitions)?;
         self.complete_accounting(spec, &partitions)?;
@@ -109,7 +109,7 @@ impl Cluster {
             return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
         // A user could evade `OverSubscribe=FORCE` with a test job.
-        if spec.request.is_test && !(self.has(Feature::TestJobs) && is_admin(origin)) {
+        if spec.request.is_test && !is_admin(origin) {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
         }
         if spec.policy.nice < 0 && !is_privileged {
@@ -121,7 +121,6 @@ impl Cluster {
         if spec.reboot != 0 {
             self.require_reboot_program()?;
         }
-        self.check_address(&spec.notify.mail_user)?;
         if spec.identity.uid == 0 && self.settings().is_some_and(|settings| settings.disable_root_jobs) {
             return Err(errno::ESLURM_USER_ID_MISSING.into());
         }
@@ -141,7 +140,7 @@ impl Cluster {
             request.ntasks = request.min_nodes.saturating_mul(request.ntasks_per_node.max(1));
         }
         self.canonicalise(request)?;
-        if self.has(Feature::BatchFeatures) && !batch_node::is_valid(request) {
+        if !batch_node::is_valid(request) {
             return Err(errno::ESLURM_BATCH_CONSTRAINT.into());
         }
         if spec.timing.deadline_ms != 0 && spec.timing.deadline_ms <= self.now_ms() {
@@ -149,7 +148,7 @@ impl Cluster {
         }
         spec.timing.limit_is_default = spec.timing.deadline_ms != 0 && spec.timing.time_limit_s.is_none();
         let too_late_ms = deadline::too_late_ms(&spec.timing);
-        if self.has(Feature::DeadlineChecked) && (1..=self.now_ms().max(spec.timing.begin_ms)).contains(&too_late_ms) {
+        if (1..=self.now_ms().max(spec.timing.begin_ms)).contains(&too_late_ms) {
             let has_minimum = spec.timing.time_min_s != 0;
             return Err(if has_minimum {
                 errno::ESLURM_INVALID_TIME_MIN_LIMIT
@@ -257,16 +256,14 @@ impl Cluster {
     pub fn complete_placement(&self, spec: &mut JobSpec, partition: Option<&Arc<Partition>>) -> Result<(), Denial> {
         if let Some((config, first)) = self.config().zip(partition) {
             site_defaults::apply(&mut spec.request, &config.conf, first, &self.borrow_inventory().layout);
-            if self.has(Feature::DelayBoot) {
-                site_defaults::delay_boot(&mut spec.timing, &config.conf);
-            }
-            if self.has(Feature::EnforcedBinding) && config.conf.enforces_gres_binding() {
+            site_defaults::delay_boot(&mut spec.timing, &config.conf);
+            if config.conf.enforces_gres_binding() {
                 site_defaults::bind_to_gpus(&mut spec.request);
             }
         }
-        self.size_new_request(spec, partition);
+        self.size_new_request(spec);
         let segment_size = spec.segment_size();
-        if self.has(Feature::Topologies) && segment_size != spec.request.options().segment_size {
+        if segment_size != spec.request.options().segment_size {
             spec.request.options_mut().segment_size = segment_size;
         }
         self.take_extra_constraint(spec)?;

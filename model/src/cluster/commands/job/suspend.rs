@@ -6,7 +6,6 @@ use muster_proto::durable::{Origin, SuspendJob, Suspension, command::Body};
 
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, done, is_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 impl Cluster {
@@ -25,7 +24,7 @@ impl Cluster {
         if self.single_component(target).is_some() {
             return Err(errno::ESLURM_NOT_WHOLE_HET_JOB.into());
         }
-        if self.has(Feature::SuspendNeedsTask) && after == 0 && found.records.is_empty() && found.rest.is_none() {
+        if after == 0 && found.records.is_empty() && found.rest.is_none() {
             return Err(errno::ESLURM_INVALID_JOB_ID.into());
         }
         if let Some(from) = found.rest {
@@ -49,8 +48,7 @@ impl Cluster {
 
     fn coordinates_all(&self, origin: &Origin, sluids: impl Iterator<Item = u64>) -> bool {
         let mut accounts = sluids.filter_map(|sluid| self.jobs.get(sluid)).map(|job| &job.spec().policy.account);
-        self.has(Feature::CoordinatorsSuspend)
-            && self.accounting.is_any_coordinator(&origin.user_name)
+        self.accounting.is_any_coordinator(&origin.user_name)
             && accounts.all(|account| self.accounting.is_coordinator(&origin.user_name, account))
     }
 

@@ -12,9 +12,9 @@ use muster_proto::durable::{
 use super::alternatives::forget_lists;
 use super::filtered::{filter_message, is_privileged};
 use super::update_fields::{Changes, Until};
+use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::target::SomeOf;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -132,7 +132,7 @@ impl Cluster {
 
     /// A job whose time limit is only the `MaxTime` of its partition gets that of its new one.
     fn follow_max_time(&self, old: &JobSpec, new: &mut JobSpec) {
-        if !self.has(Feature::LimitFollowsPartition) || !old.defaults.is_some_and(|it| it.time_limit) {
+        if !old.defaults.is_some_and(|it| it.time_limit) {
             return;
         }
         let max_time_s =
@@ -153,7 +153,7 @@ impl Cluster {
             self.require_reboot_program()?;
         }
         // All of it may be stored, to change further records later.
-        self.check_job_bounds(changes.spec)?;
+        bounds::check(bounds::JOB, changes.spec)?;
         let mut new = changes.spec.clone();
         for list in [&mut new.request.required_nodes, &mut new.request.excluded_nodes] {
             let canonical = self.inventory().canonical_hosts(list).ok_or(Denial::NodeName)?;
@@ -167,14 +167,13 @@ impl Cluster {
         if changes.has(JobField::MinNodes) && new.request.min_nodes == 0 {
             return Err(Denial::NodeCount.into());
         }
-        self.check_address(&new.notify.mail_user)?;
         let job = command.target.as_ref().and_then(|target| self.jobs.find(target.sluid, target.job_id, None));
         let mut spec = job.map(|job| job.spec().clone()).unwrap_or_default();
         changes.apply(&mut spec);
         self.change_cpus(&mut spec, &changes);
         spec.dependency = new.dependency.take().filter(|_| changes.has(JobField::Dependency));
         self.resolve_dependency(&mut spec)?;
-        self.check_job_bounds(&spec)?;
+        bounds::check(bounds::JOB, &spec)?;
         self.check_dependency_room(&spec)?;
         if let Some(job) = job {
             self.check_circle(job, command.target.as_ref().and_then(|target| target.array_task), &spec)?;
@@ -211,7 +210,7 @@ impl Cluster {
     fn check_rights(&self, origin: &Origin, changes: &Changes<'_>, job: &Job) -> Result<(), Refusal> {
         let (old, new) = (job.spec(), changes.spec);
         let limit = |spec: &JobSpec| spec.timing.time_limit_s.unwrap_or(UNLIMITED);
-        let least_nice = if self.has(Feature::OwnerExtendsWaiting) { old.policy.nice.min(0) } else { old.policy.nice };
+        let least_nice = old.policy.nice.min(0);
         let hold = job.row.hold();
         let raises = changes.priority().filter(|priority| *priority != 0);
         let releases = changes.hold() == Some(false) || raises.is_some();
@@ -233,7 +232,7 @@ impl Cluster {
 
     /// Whether the job waits, and one of its partitions allows the new time limit.
     fn owner_may_extend(&self, job: &Job, changes: &Changes<'_>) -> bool {
-        if !self.has(Feature::OwnerExtendsWaiting) || self.state_for_commands(job) != JobState::Pending {
+        if self.state_for_commands(job) != JobState::Pending {
             return false;
         }
         let mut spec = job.spec().clone();
@@ -269,7 +268,7 @@ impl Cluster {
     fn carry_out_update(&mut self, origin: &Origin, changes: &Changes<'_>, sluid: u64) -> Result<(), Refusal> {
         let Some(job) = self.jobs.get(sluid).cloned() else { return Ok(()) };
         let mut spec = self.changed_spec(origin, &job, changes)?;
-        self.check_job_bounds(&spec)?;
+        bounds::check(bounds::JOB, &spec)?;
         self.check_changed_policy(changes, &job, &mut spec)?;
         let may_move = changes.has(JobField::Extra) && job.state() == JobState::Pending;
         if may_move {
@@ -287,7 +286,7 @@ impl Cluster {
         spec.dependency = spec.dependency.filter(|dependency| !dependency.terms.is_empty());
         let (waits, now) = (spec.dependency.is_some(), self.now_ms());
         let is_timed_anew = changes.has(JobField::Begin) || changes.has(JobField::Dependency);
-        let is_renamed = self.has(Feature::NameAtStart) && job.kind() == JobKind::Batch && spec.name != job.spec().name;
+        let is_renamed = job.kind() == JobKind::Batch && spec.name != job.spec().name;
         self.edit_job_and_spec(sluid, |row, interned| {
             if is_renamed
                 && let Some(attempt) = row.attempts.last_mut()
@@ -323,9 +322,7 @@ impl Cluster {
     fn is_held_singleton(&self, sluid: u64) -> bool {
         let Some(job) = self.jobs.get(sluid) else { return false };
         let Some(dependency) = &job.spec().dependency else { return false };
-        self.has(Feature::SingletonOfHeldJob)
-            && job.is_held()
-            && dependency.terms.iter().all(|term| term.kind() == dependency_term::Kind::Singleton)
+        job.is_held() && dependency.terms.iter().all(|term| term.kind() == dependency_term::Kind::Singleton)
     }
 }
 

@@ -3,7 +3,6 @@
 use muster_proto::durable::{JobField, JobSpec, Request};
 
 use super::update_fields::Changes;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::policy::partition::wanted_cpus;
 
@@ -13,15 +12,13 @@ impl Cluster {
         if !changes.has(JobField::Cpus) {
             return;
         }
-        if self.has(Feature::CpusBesideTasks) {
-            let on_node = changes.cpus.div_ceil(spec.request.min_nodes.max(1));
-            let has_more_than_tasks = u64::from(changes.cpus) > wanted_cpus(&spec.request);
-            if has_more_than_tasks && self.fits_each_node(spec, on_node) {
-                spec.request.min_cpus_per_node = on_node;
-                return;
-            }
-            spec.request.min_cpus_per_node = spec.request.min_cpus_per_node.min(on_node);
+        let on_node = changes.cpus.div_ceil(spec.request.min_nodes.max(1));
+        let has_more_than_tasks = u64::from(changes.cpus) > wanted_cpus(&spec.request);
+        if has_more_than_tasks && self.fits_each_node(spec, on_node) {
+            spec.request.min_cpus_per_node = on_node;
+            return;
         }
+        spec.request.min_cpus_per_node = spec.request.min_cpus_per_node.min(on_node);
         give_to_tasks(&mut spec.request, changes.cpus);
     }
 

@@ -6,7 +6,6 @@ use muster_proto::durable::{JobField, Origin};
 
 use super::update_fields::Changes;
 use crate::cluster::command_result::{Refusal, is_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 use crate::resources::licenses;
@@ -16,7 +15,7 @@ const SIZES_MAX: usize = 1_000;
 
 impl Cluster {
     pub(super) fn changes_running_resources(&self, job: &Job, changes: &Changes<'_>) -> bool {
-        self.has(Feature::RunningResources) && job.state() == JobState::Running && changes.are_of_running_resources()
+        job.state() == JobState::Running && changes.are_of_running_resources()
     }
 
     pub(super) fn check_running_resources(

@@ -16,7 +16,6 @@ use super::register::check_form;
 use super::topology::check_places;
 use crate::cluster::bounds;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::{Node, WAS_DELETED};
@@ -27,13 +26,12 @@ impl Cluster {
     pub(crate) fn create_nodes(&mut self, origin: &Origin, command: &CreateNodes) -> CommandResult {
         require_admin(origin)?;
         let is_external = command.keys.get("State").is_some_and(|state| state.eq_ignore_ascii_case("EXTERNAL"));
-        if is_external && self.has(Feature::ExternalNodes) {
+        if is_external {
             return self.create_external_nodes(command.keys.clone());
         }
         let new = self.nodes_of_line(&command.keys)?;
         if !new.iter().all(|(node, _)| matches!(node.state, ConfiguredState::Cloud | ConfiguredState::Future)) {
-            let external = if self.has(Feature::ExternalNodes) { ", State=EXTERNAL" } else { "" };
-            let why = format!("a new node needs State=CLOUD{external} or State=FUTURE");
+            let why = "a new node needs State=CLOUD, State=EXTERNAL or State=FUTURE";
             return Err(Refusal::new(errno::ESLURM_INVALID_NODE_STATE, why));
         }
         let first = self.meta.next_node;
@@ -130,14 +128,7 @@ impl Cluster {
 
     fn nodes_of_line(&self, line: &NodeKeys) -> Result<Vec<(NodeConf, NodeKeys)>, Refusal> {
         let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
-        let gated = [
-            ("Topology", Feature::Topologies),
-            ("CpuSpecList", Feature::DynamicSpecCores),
-            ("RestrictedCoresPerGPU", Feature::CoreLimits),
-        ];
-        let later_keys: Vec<&str> =
-            gated.iter().filter(|(_, needed)| !self.has(*needed)).map(|(key, _)| *key).collect();
-        let nodes = config.conf.dynamic_nodes(line, &later_keys);
+        let nodes = config.conf.dynamic_nodes(line);
         let nodes = nodes.map_err(|why| Refusal::new(errno::ESLURM_INVALID_NODE_NAME, why))?;
         line.get("Topology").map_or(Ok(()), |places| check_places(config, places)).map(|()| nodes)
     }
@@ -148,10 +139,13 @@ impl Cluster {
         if new.len() as u64 > room {
             return Err(Refusal::new(errno::ESLURM_NODE_TABLE_FULL, format!("MaxNodeCount allows {room} more nodes")));
         }
-        let (first, is_transient) = (self.meta.next_node, self.has(Feature::DeletedNodesForgotten));
+        let first = self.meta.next_node;
         self.change_nodes(&replaced, &new)?;
         for (index, (_, line)) in (first..).zip(new) {
-            self.edit_node(index, |row| (row.dynamic_keys, row.is_transient) = (line, is_transient));
+            self.edit_node(index, |row| {
+                row.dynamic_keys = line;
+                row.is_transient = true;
+            });
         }
         Ok(())
     }
@@ -185,19 +179,13 @@ impl Cluster {
 
     /// After a refusal nothing has changed.
     fn change_nodes(&mut self, deleted: &BTreeSet<u32>, new: &[(NodeConf, NodeKeys)]) -> Result<(), Refusal> {
-        if self.has(Feature::DeletedNodesForgotten) {
-            let lines = self.edit_in_force(deleted, new)?;
-            let names = deleted.iter().filter_map(|index| self.nodes.get(*index)).map(|node| node.name());
-            self.partitions.forget_nodes(&names.collect(), &mut self.changed);
-            deleted.iter().for_each(|index| self.delete_node(*index));
-            self.insert_new_nodes(lines);
-            self.rebuild_partitions();
-            self.follow_nodes();
-        } else {
-            let in_force = self.parse_in_force(deleted, new)?;
-            deleted.iter().for_each(|index| self.delete_node(*index));
-            self.take_nodes_of(in_force);
-        }
+        let lines = self.edit_in_force(deleted, new)?;
+        let names = deleted.iter().filter_map(|index| self.nodes.get(*index)).map(|node| node.name());
+        self.partitions.forget_nodes(&names.collect(), &mut self.changed);
+        deleted.iter().for_each(|index| self.delete_node(*index));
+        self.insert_new_nodes(lines);
+        self.rebuild_partitions();
+        self.follow_nodes();
         self.events.push(Event::ScheduleAgain);
         Ok(())
     }
@@ -215,13 +203,6 @@ impl Cluster {
             .map_err(|why| misfit(vec![why]))?;
         let nodes = &self.config().ok_or(errno::ESLURM_DISABLED)?.conf.nodes;
         Ok(nodes[nodes.len() - new.len()..].iter().map(|node| self.node_line_of(node)).collect())
-    }
-
-    fn parse_in_force(&self, deleted: &BTreeSet<u32>, new: &[(NodeConf, NodeKeys)]) -> Result<InForce, Refusal> {
-        let config = self.config().ok_or(errno::ESLURM_DISABLED)?;
-        let mut lines = self.nodes.dynamic_lines(|node| !deleted.contains(&node.index()));
-        lines.extend(new.iter().map(|(_, line)| line));
-        InForce::parse_changed(config.version, &config.files, &self.meta.power_exclusions, &lines).map_err(misfit)
     }
 }
 

@@ -7,7 +7,6 @@ use muster_proto::durable::{
 };
 
 use crate::cluster::command_result::{CommandResult, Refusal, ReportResult, done, require_admin, stale};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::automation::HELD_BACK;
 use crate::cluster::lifecycle::reboot::{is_down_for_reboot, is_rebooting};
 use crate::cluster::lifecycle::silent_runs::end_silence;
@@ -151,9 +150,7 @@ impl Cluster {
                 row.drain = false;
                 clear_reason(row);
             });
-            if self.has(Feature::LossBehindDrain) {
-                self.uncover_loss(index);
-            }
+            self.uncover_loss(index);
             self.uncover_failure(index);
             self.events.push(Event::ScheduleAgain);
         }

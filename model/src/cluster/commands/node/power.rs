@@ -20,7 +20,6 @@ use muster_proto::durable::{
 
 use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::commands::node::health::{PORT_UNREACHABLE, REFUSED};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::forget_reboot;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -62,9 +61,6 @@ impl Cluster {
 
     /// The path and the arguments of a `PowerAction`.
     pub(super) fn power_action(&self, name: &str) -> Option<&[String]> {
-        if !self.has(Feature::PowerActions) {
-            return None;
-        }
         self.config()?.conf.power.action(name)
     }
 
@@ -108,10 +104,8 @@ impl Cluster {
         });
         // Only a heartbeat would lift this drain, and a drained node gets no job that wakes it.
         self.lift_drain(index, |cause| cause.starts_with(REFUSED));
-        if self.has(Feature::AutomaticActions) {
-            // The leader probes only nodes that are awake.
-            self.lift_drain(index, |cause| cause.starts_with(PORT_UNREACHABLE));
-        }
+        // The leader probes only nodes that are awake.
+        self.lift_drain(index, |cause| cause.starts_with(PORT_UNREACHABLE));
         // After `EndAdoption`, a node that sleeps owes no report.
         if !self.awaits_nodes() {
             self.note_reported(index);
@@ -219,7 +213,7 @@ impl Cluster {
     pub(crate) fn power_down_after(&mut self, allocation: &Allocation) {
         let saves = self.config().is_some_and(|config| config.conf.power.is_on());
         let is_wanted = self.partitions.get(&allocation.partition).is_some_and(|it| it.power_down_on_idle);
-        if !(saves && is_wanted && self.has(Feature::PowerDownOnIdle)) {
+        if !saves || !is_wanted {
             return;
         }
         for part in &allocation.nodes {

@@ -18,7 +18,6 @@ use muster_proto::durable::{KnownAttempt, NodeBase, NodePhase, ProveNodeDead};
 
 use crate::cluster::command_result::{ReportResult, done, stale};
 use crate::cluster::commands::node::witnesses::witnesses_of;
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::is_rebooting;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -138,7 +137,7 @@ impl Cluster {
     /// Lost nodes that can be proven dead by time.
     pub fn provable(&self) -> Vec<Provable> {
         let proof = self.proof_of_death();
-        if proof == Proof::Certain || !self.has(Feature::ProofOfDeath) {
+        if proof == Proof::Certain {
             return Vec::new();
         }
         let lost = self.unproven();
@@ -209,7 +208,7 @@ impl Cluster {
 
     /// The id of such a job.
     pub(super) fn outlived(&self, index: u32, holds: &[KnownAttempt]) -> Option<u32> {
-        if !self.proof_of_death().has_leases() || !self.has(Feature::ProofOfDeath) {
+        if !self.proof_of_death().has_leases() {
             return None;
         }
         let outlived = holds.iter().find(|held| held.lives && self.is_proven_dead(held, index))?;

@@ -20,7 +20,6 @@ use crate::cluster::command_result::{CommandResult, Refusal, done};
 use crate::cluster::commands::node::liveness::returns_to_service;
 use crate::cluster::commands::node::proof::OUTLIVED;
 use crate::cluster::commands::node::{succession, topology};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::{complete_reboot, is_down_for_reboot};
 use crate::cluster::lifecycle::silent_runs::end_silence;
 use crate::cluster::tables::cluster::Cluster;
@@ -53,8 +52,7 @@ impl Cluster {
         bounds::check(bounds::REGISTRATION, command)?;
         self.check_wake(&node, command)?;
         check_identity(&node, command)?;
-        let config = self.config().filter(|_| self.has(Feature::Topologies));
-        let places = config.map_or(Ok(None), |config| topology::reported_places(config, &node, command))?;
+        let places = self.config().map_or(Ok(None), |config| topology::reported_places(config, &node, command))?;
         let (index, wakes) = (node.index(), !node.is_awake());
         // A restored state does not know whether a boot was expected.
         let first = node.row.machine.is_empty() || wakes || node.row.unreported;
@@ -166,12 +164,11 @@ impl Cluster {
 
     fn note_registration(&mut self, index: u32, command: &RegisterNode) {
         let now = self.now_ms();
-        let lease_ms = if !self.has(Feature::ProofOfDeath) { 0 } else { command.lease_ms };
         self.edit_node(index, |row| {
             if row.unreported && !command.node_key.is_empty() {
                 row.key = command.node_key.clone();
             }
-            row.lease_ms = lease_ms;
+            row.lease_ms = command.lease_ms;
             row.registered_ms = now;
             row.resume_key = command.resume_key.clone();
             row.hardware.clone_from(&command.hardware);
@@ -245,7 +242,7 @@ impl Cluster {
 
     /// The part of its `RealMemory` that the node must have.
     fn memory_percent(&self, node: &Node) -> u64 {
-        let Some(config) = self.config().filter(|_| self.has(Feature::NodeMemoryPercent)) else { return 100 };
+        let Some(config) = self.config() else { return 100 };
         let default = if node.is_cloud() { CLOUD_MEMORY_PERCENT } else { 100 };
         config.conf.word_number(&NODE_MEMORY_PERCENT).unwrap_or(default)
     }

@@ -6,7 +6,6 @@ use muster_dialect::state::NodeUpdate;
 use muster_proto::durable::{FaultKind, NodeBase, NodeFault, NodeRow};
 
 use crate::cluster::command_result::{CommandResult, done};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::recovery::bad_nodes::MAY_FAIL_JOBS;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -29,7 +28,7 @@ impl Cluster {
         for (index, is_sound) in due.collect::<Vec<_>>() {
             let gpu_fault = self.gpu_fault_during_wait(index);
             self.edit_node(index, |row| row.resume_after = None);
-            if self.has(Feature::StrictEvidence) && (self.is_paused_for_failures(index) || gpu_fault.is_some()) {
+            if self.is_paused_for_failures(index) || gpu_fault.is_some() {
                 self.lift_only_pause(index, gpu_fault);
             } else if is_sound && self.check_wish(index, Some(NodeUpdate::Resume)).is_ok() {
                 self.grant_wish(index, Some(NodeUpdate::Resume));

@@ -13,7 +13,6 @@ use muster_proto::durable::{
 use super::gres::lowered_counts;
 use super::topology::{check_places, check_topology};
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reboot::{forget_reboot, is_rebooting};
 use crate::cluster::lifecycle::recovery::bad_nodes::MAY_FAIL_JOBS;
 use crate::cluster::tables::changes::Event;
@@ -23,16 +22,6 @@ use crate::config::Partition;
 
 /// `NodeAddr` or `NodeHostname` that scontrol sets, bytes: the length of a DNS name.
 const HOST_NAME_BYTES_MAX: usize = 253;
-/// The keys of a partition that scontrol may change only from a feature level on.
-const NEWER_KEYS: [(&str, Feature); 7] = [
-    ("allocnodes", Feature::AllocNodes),
-    ("alternate", Feature::AlternatePartitions),
-    ("cpubind", Feature::CpuBind),
-    ("exclusive", Feature::Topologies),
-    ("maxcpuspersocket", Feature::CoreLimits),
-    ("powerdownonidle", Feature::PowerDownOnIdle),
-    ("topology", Feature::Topologies),
-];
 
 impl Cluster {
     pub(crate) fn update_node(&mut self, origin: &Origin, command: &UpdateNode) -> CommandResult {
@@ -58,7 +47,7 @@ impl Cluster {
         if !command.power_action.is_empty() && self.power_action(&command.power_action).is_none() {
             return Err(errno::ESLURM_INVALID_POWER_ACTION.into());
         }
-        if wish == Some(NodeUpdate::PowerUp) && self.has(Feature::MaxPoweredNodes) {
+        if wish == Some(NodeUpdate::PowerUp) {
             self.check_power_up(&indexes)?;
         }
         let addresses = one_for_each("NodeAddr", command.address.as_deref(), indexes.len())?;
@@ -90,7 +79,7 @@ impl Cluster {
             if let Some(counts) = gres_counts.get(at) {
                 self.edit_node(index, |row| row.gres_counts.clone_from(counts));
             }
-            if is_power_request && self.has(Feature::PowerActions) {
+            if is_power_request {
                 self.edit_node(index, |row| row.power_action.clone_from(&command.power_action));
             }
             self.grant_wish(index, wish);
@@ -164,11 +153,7 @@ impl Cluster {
                 row.base() != NodeBase::Future && !row.external
             }
         };
-        let error = match self.has(Feature::NodeTransitionError) {
-            true => errno::ESLURM_INVALID_NODE_STATE_TRANSITION,
-            false => errno::ESLURM_INVALID_NODE_STATE,
-        };
-        if allowed { Ok(()) } else { Err(error.into()) }
+        if allowed { Ok(()) } else { Err(errno::ESLURM_INVALID_NODE_STATE_TRANSITION.into()) }
     }
 
     /// `names`: its new `NodeAddr` and `NodeHostname`.
@@ -285,9 +270,8 @@ impl Cluster {
             return Err(errno::ESLURM_PARTITION_IN_USE.into());
         }
         let mut changed = known.map_or_else(|| Partition::empty(&command.name, 0), |partition| (*partition).clone());
-        let too_new = NEWER_KEYS.iter().filter(|(_, feature)| !self.has(*feature)).map(|(key, _)| *key);
         let topology = changed.topology.clone();
-        let known = changed.lay_over(&command.keys, self.names_in_lists(), &Vec::from_iter(too_new));
+        let known = changed.lay_over(&command.keys, self.names_in_lists());
         known.map_err(|(error, text)| Refusal::new(error, text))?;
         if let Some(config) = self.config().filter(|_| changed.topology != topology) {
             check_topology(config, &changed.topology)?;

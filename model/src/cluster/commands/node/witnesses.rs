@@ -7,7 +7,6 @@
 use muster_dialect::conf::Proof;
 use muster_proto::durable::{Witness, WitnessSet};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::node::Node;
 
@@ -53,7 +52,7 @@ impl Cluster {
 
     /// Keeps the witnesses that answer, and replaces the others.
     fn improve_witnesses(&self, index: u32, present: &[Witness]) -> Vec<Witness> {
-        if self.proof_of_death() != Proof::Witness || !self.has(Feature::ProofOfDeath) {
+        if self.proof_of_death() != Proof::Witness {
             return Vec::new();
         }
         let answers = |witness: &&Witness| self.as_witness(witness.node).as_ref() == Some(*witness);
@@ -82,12 +81,8 @@ impl Cluster {
         let offsets = (1..=SPREAD_TRIES).map(move |n| (u64::from(n.wrapping_mul(GOLDEN_STEP)) * count) >> 32);
         let spread = offsets.map(move |offset| ((u64::from(index) + offset) % count) as u32);
         // Where nodes come and go, most indexes are those of deleted ones.
-        let listed =
-            self.config().filter(|_| self.has(Feature::DeletedNodesForgotten)).map(|config| &config.conf.nodes);
-        let spread = spread.filter_map(move |at| match listed {
-            Some(listed) => self.nodes.indexes().get(&listed.get(at as usize)?.name).copied(),
-            None => Some(at),
-        });
+        let listed = self.config().map_or(&[][..], |config| &config.conf.nodes);
+        let spread = spread.filter_map(move |at| self.nodes.indexes().get(&listed.get(at as usize)?.name).copied());
         spread.chain(self.nodes.iter().map(|node| node.index()))
     }
 

@@ -173,9 +173,8 @@ impl Cluster {
             .collect();
         let reservation = self.reservations.row(&allocation.reservation).map_or(0, |row| row.id);
         let number = self.jobs.get(sluid).map_or(1, |job| self.next_attempt_number(job));
-        let keeps_priority = !self.has(Feature::RestartPriority);
         self.edit_job(sluid, |row| {
-            row.expediting &= keeps_priority;
+            row.expediting = false;
             row.last_partition.clone_from(&allocation.partition);
             row.state = JobState::Running.code();
             let allocation = Some(allocation);

@@ -3,7 +3,6 @@
 use muster_dialect::conf::parameters::{BLOCK_AS_NODE_RANK, SWITCH_AS_NODE_RANK};
 use muster_proto::durable::{Allocation, JobSpec};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 /// The word of `--network` with which each segment has a channel of its own.
@@ -15,7 +14,7 @@ impl Cluster {
         let inventory = self.borrow_inventory();
         let Some((topology, config)) = inventory.default_topology().zip(self.config()) else { return };
         let word = if topology.has_blocks() { BLOCK_AS_NODE_RANK } else { SWITCH_AS_NODE_RANK };
-        if self.has(Feature::TopologyRanks) && config.conf.has_word(&word) {
+        if config.conf.has_word(&word) {
             allocation
                 .nodes
                 .sort_by_key(|part| inventory.position_of(part.node).map(|at| topology.leaf_of[at as usize]));
@@ -27,7 +26,7 @@ impl Cluster {
     /// A channel is free when no node of its job is left, because a process that still lives could reach the next job's memory.
     pub(super) fn imex_channels(&self, spec: &JobSpec, allocation: &Allocation) -> Result<Vec<u32>, String> {
         let count = self.config().and_then(|config| config.conf.imex_channels());
-        let Some(count) = count.filter(|_| self.has(Feature::ImexChannels) && !spec.request.external) else {
+        let Some(count) = count.filter(|_| !spec.request.external) else {
             return Ok(Vec::new());
         };
         let segments = self.segments_of(spec, allocation);

@@ -2,7 +2,6 @@
 
 use muster_proto::durable::EndCause;
 
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 
@@ -16,9 +15,7 @@ impl Cluster {
         if !job.awaits_move() {
             return;
         }
-        if self.has(Feature::AutomaticActions)
-            && !self.permit(job.move_suspicion(self.count_failing_nodes(self.now_ms())))
-        {
+        if !self.permit(job.move_suspicion(self.count_failing_nodes(self.now_ms()))) {
             return;
         }
         let Some((warn, grace_ms)) = job.move_warning() else {

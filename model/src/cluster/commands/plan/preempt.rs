@@ -10,7 +10,6 @@
 use muster_dialect::step::StepId;
 use muster_proto::durable::{Claim, EndCause, PendingSignal, Preempt, WarnSignal};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -43,7 +42,7 @@ impl Cluster {
             return;
         }
         let now = self.now_ms();
-        if self.has(Feature::AutomaticActions) && !self.may_seek_restart(&job, now, || self.count_failing_nodes(now)) {
+        if !self.may_seek_restart(&job, now, || self.count_failing_nodes(now)) {
             return;
         }
         let waiting = self.waiting_party(&job, &partition.rules);
@@ -60,13 +59,9 @@ impl Cluster {
 
     /// The record that gets a claim. The next task of an array gets its own, so that further tasks can preempt too.
     fn claimant_in(&mut self, job: &Job) -> u64 {
-        match array::lowest(&job.row.pending_tasks) {
-            Some(task) if self.has(Feature::ArrayTasksPreempt) => {
-                self.edit_claim(job.sluid(), None);
-                self.split_task(job.sluid(), task)
-            }
-            _ => job.sluid(),
-        }
+        let Some(task) = array::lowest(&job.row.pending_tasks) else { return job.sluid() };
+        self.edit_claim(job.sluid(), None);
+        self.split_task(job.sluid(), task)
     }
 
     /// A waiting job as the rules of preemption see it.
@@ -93,7 +88,7 @@ impl Cluster {
             return true;
         }
         // The preemption of another component has ended it.
-        if attempt.cause() == EndCause::Preempted && self.has(Feature::PreemptedComponents) {
+        if attempt.cause() == EndCause::Preempted {
             self.mark_preempted(sluid, victim.row.requeue_pending, 0);
             return true;
         }

@@ -134,7 +134,7 @@ impl Cluster {
         }
         if let Some(job) = unlaunched {
             self.note_launch_error(report.sluid, report.node, &report.why);
-            if report.why == LOGIN_FAILED && self.has(Feature::OwnerReleasesLogin) {
+            if report.why == LOGIN_FAILED {
                 self.end_after_failed_login(&job);
             } else {
                 let again = job.may_requeue() || (report.prolog_failed && self.requeues_after_prolog(&job));

@@ -3,7 +3,6 @@
 use muster_dialect::printable::printable;
 use muster_proto::durable::{FailedTask, LaunchError, Profile, StepProgress};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 /// The text of a node about a failed launch, characters. It is stored with the job, and may contain a path.
@@ -12,7 +11,7 @@ const LAUNCH_ERROR_CHARS_MAX: usize = 1_000;
 impl Cluster {
     /// The first error of an attempt counts.
     pub(super) fn note_launch_error(&mut self, sluid: u64, node: u32, text: &str) {
-        let Some(line) = text.lines().next().filter(|_| self.has(Feature::CausesKept)) else { return };
+        let Some(line) = text.lines().next() else { return };
         let error = LaunchError {
             node: self.nodes.get(node).map(|node| node.name().to_owned()).unwrap_or_default(),
             text: printable(line).chars().take(LAUNCH_ERROR_CHARS_MAX).collect(),

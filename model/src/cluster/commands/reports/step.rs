@@ -10,7 +10,6 @@ use muster_proto::measures::add_usage;
 use super::causes::note_failed_task;
 use crate::cluster::command_result::{ReportResult, done, stale};
 use crate::cluster::commands::node::health::PLUGIN_FAILED;
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -67,7 +66,7 @@ impl Cluster {
             return Err(stale("the attempt does not run yet"));
         }
         let options = step.spec().and_then(|spec| spec.exec.task_options.as_ref());
-        let ends_on_oom = options.is_some_and(|it| it.oom_kill_step) && self.has(Feature::OomKilledSteps);
+        let ends_on_oom = options.is_some_and(|it| it.oom_kill_step);
         let mut left = living_on(step, Some(attempt));
         left.remove(position);
         let (last, ending) = (left.is_empty(), is_ending(attempt));
@@ -124,7 +123,7 @@ impl Cluster {
         }
         self.note_launch_error(report.sluid, report.node, &report.exit.error);
         if !report.exit.drain_reason.is_empty() {
-            let is_plugin = self.has(Feature::Spank) && report.exit.drain_reason == PLUGIN_FAILED;
+            let is_plugin = report.exit.drain_reason == PLUGIN_FAILED;
             let may_hold = !is_plugin || self.keeps_failing_in_plugin(report);
             self.end_unlaunched(&job, Some(report.node), status, job.may_requeue(), may_hold);
             return;
@@ -145,7 +144,7 @@ impl Cluster {
     /// If the node stays in service, only a hold keeps the job from failing there for ever.
     fn keeps_failing_in_plugin(&self, report: &RecordStepExit) -> bool {
         let is_in_service = self.nodes.get(report.node).is_some_and(|node| !node.row.drain);
-        self.has(Feature::AutomaticActions) && is_in_service && report.attempt >= PLUGIN_ATTEMPTS_MAX
+        is_in_service && report.attempt >= PLUGIN_ATTEMPTS_MAX
     }
 
     /// When the main step ended, if its node had no session then. Otherwise the cluster's clock is better than the node's.

@@ -8,7 +8,6 @@ use muster_proto::durable::{DeleteReservation, HoldKind, Origin, ReservationFlag
 
 use crate::cluster::budget::{Budget, RECORDS_AT_ONCE_MAX};
 use crate::cluster::command_result::{CommandResult, done, is_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -32,8 +31,7 @@ impl Cluster {
     }
 
     fn lets_holders_delete(&self) -> bool {
-        let is_set = self.config().is_some_and(|it| it.conf.has_word(&USER_RESERVATION_DELETE));
-        is_set && self.has(Feature::UserDeletesReservations)
+        self.config().is_some_and(|it| it.conf.has_word(&USER_RESERVATION_DELETE))
     }
 
     /// Whether the caller could run a job in the reservation, with any account.

@@ -6,7 +6,6 @@ use muster_dialect::errno;
 use muster_proto::durable::{PutReservation, ReservationFlag as Flag, ReservationRow, ReservedNode};
 
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reserved_nodes::indexes;
 use crate::cluster::tables::cluster::Cluster;
 use crate::placement::blocks::closest;
@@ -83,8 +82,7 @@ impl Cluster {
 
     /// As in Slurm, `Nodes=` of a new reservation overrides `NodeCnt=`. The count holds where the list cannot be had.
     fn takes_all_named(&self, row: &ReservationRow, command: &PutReservation) -> bool {
-        self.has(Feature::NamedNodesReserved)
-            && command.create
+        command.create
             && !has_flag(row, Flag::Replace)
             && !has_flag(row, Flag::ReplaceDown)
             && self.named_nodes(&mut row.clone(), command.nodes(), &command.core_counts).is_ok()
@@ -198,7 +196,10 @@ impl Cluster {
         usable: impl Iterator<Item = u32>,
         count: u32,
     ) -> Option<BTreeSet<u32>> {
-        let inventory = (count > 0 && self.has(Feature::Topologies)).then(|| self.borrow_inventory())?;
+        if count == 0 {
+            return None;
+        }
+        let inventory = self.borrow_inventory();
         let rule = BlockRule::new(inventory.partitions.get(partition)?.topology.as_ref()?, Segments::default(), count)?;
         let positions = closest(&rule, usable.filter_map(|index| inventory.position_of(index)))?;
         Some(positions.into_iter().map(|position| inventory.node(position).index).collect())

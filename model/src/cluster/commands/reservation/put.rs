@@ -12,7 +12,6 @@ use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
 use crate::cluster::commands::reservation::names::Names;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -123,7 +122,7 @@ impl Cluster {
         let is_recent = command.end_ms.is_none_or(|end_ms| end_ms.saturating_add(END_PAST_MS_MAX) >= now);
         let has_begun = !command.create && command.start_ms.is_none() && !floats && row.start_ms < now;
         let shortens = command.end_ms.is_some() || length_ms.is_some() || command.longer_s < 0;
-        if !(shortens && is_recent && has_begun && self.has(Feature::ReservationEndsNow)) {
+        if !(shortens && is_recent && has_begun) {
             return Err(errno::ESLURM_INVALID_TIME_VALUE.into());
         }
         // The time that has passed stays reserved, because it may be charged already.
@@ -148,7 +147,7 @@ impl Cluster {
 
     /// A waiting job whose owner is shut out would never start.
     fn check_owners_stay(&self, row: &ReservationRow) -> Result<(), Refusal> {
-        let before = self.reservations.in_force().get(&row.name).filter(|_| self.has(Feature::ReservationKeepsOwners));
+        let before = self.reservations.in_force().get(&row.name);
         let Some(before) = before.filter(|before| before.row != *row) else { return Ok(()) };
         let after = Reservation::new(row.clone());
         let is_shut_out = |job: &&Arc<Job>| {

@@ -5,7 +5,6 @@ use muster_proto::durable::set_automation::Change;
 use muster_proto::durable::{AutomaticRule, Decision, Origin, RecordRestraint, Restraint, SetAutomation, Suspicion};
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::recovery::faults::shortened;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -56,7 +55,7 @@ impl Cluster {
 
     /// Whether the leader has to propose `RecordRestraint` for an action that it holds back.
     pub fn lacks_record_of(&self, decision: &Decision) -> bool {
-        if decision.acts() || !self.has(Feature::AutomaticActions) {
+        if decision.acts() {
             return false;
         }
         // A healthy job can be unclear for weeks, so that is recorded only once.

@@ -6,8 +6,6 @@ use muster_proto::durable::{Answer, ApplyConfig, ConfigFiles, ConfigRow, FoundCl
 
 use crate::accounting::UsageReset;
 use crate::cluster::command_result::{CommandResult, Refusal, done, require_admin};
-use crate::cluster::feature::Feature;
-use crate::cluster::level::setting_beyond;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -36,8 +34,7 @@ impl Cluster {
         meta.cluster_name = command.cluster_name.clone();
         meta.generation = command.generation;
         meta.feature_level = command.feature_level;
-        meta.founded_level =
-            if Feature::FoundingLevel.is_in(command.feature_level) { command.feature_level } else { 0 };
+        meta.founded_level = command.feature_level;
         meta.next_sluid = 1;
         meta.next_job_id = in_force.settings.first_job_id;
         meta.next_epoch = 1;
@@ -46,9 +43,7 @@ impl Cluster {
         meta.next_outbox = 1;
         meta.next_work = 1;
         meta.next_priority = PRIORITY_FIRST;
-        if Feature::Accounts.is_in(command.feature_level) {
-            self.make_first_accounts();
-        }
+        self.make_first_accounts();
         self.put_in_force(in_force, origin, &ApplyConfig { why: "muster init".to_owned(), ..ApplyConfig::default() });
         Ok(Answer { version: 1, ..done() })
     }
@@ -73,10 +68,6 @@ impl Cluster {
             return Err(Refusal::new(errno::ESLURM_TRANSITION_STATE_NO_UPDATE, message));
         }
         let in_force = parse(current + 1, &files)?;
-        if let Some(setting) = setting_beyond(&in_force.conf, self.meta.feature_level) {
-            let why = format!("{setting}: run \"muster upgrade status\"");
-            return Err(Refusal::new(errno::ESLURM_NOT_SUPPORTED, why));
-        }
         if in_force.settings.cluster_name != self.meta.cluster_name {
             return Err(Refusal::new(errno::ESLURM_INVALID_CLUSTER_NAME, "ClusterName does not change"));
         }
@@ -89,16 +80,10 @@ impl Cluster {
     /// Resets the changes made with `scontrol`, unless the command only replaces `job_submit.lua`. Slurm keeps them then too.
     fn reset_changes(&mut self, command: &ApplyConfig, before: Option<&InForce>) {
         match before {
-            Some(before) if command.keeps_changes && self.has(Feature::RestartKeepsChanges) => {
-                self.reset_changed_settings(before);
-            }
-            _ if self.replaces_only_filter(command) => {}
+            Some(before) if command.keeps_changes => self.reset_changed_settings(before),
+            _ if is_only_filter(&command.source) => {}
             _ => self.on_reconfigure(),
         }
-    }
-
-    fn replaces_only_filter(&self, command: &ApplyConfig) -> bool {
-        is_only_filter(&command.source) && self.has(Feature::FilterVersions)
     }
 
     /// Allows the commands of this level from the next log entry on. Every replica has reported that its program
@@ -118,27 +103,7 @@ impl Cluster {
         if level > self.understands() {
             return Outcome::Halt(format!("feature level {level} is newer than this version"));
         }
-        if !Feature::Accounts.is_in(now) && Feature::Accounts.is_in(level) {
-            self.make_first_accounts();
-        }
         self.meta.feature_level = level;
-        let of_partitions = [
-            Feature::PartitionListsIgnoreCase,
-            Feature::Topologies,
-            Feature::NodeSetsInLists,
-            Feature::PartitionSelect,
-            Feature::SubAccountsInLists,
-        ];
-        if of_partitions.iter().any(|feature| !feature.is_in(now) && feature.is_in(level)) {
-            self.rebuild_partitions();
-            self.events.push(Event::ScheduleAgain);
-        }
-        if [Feature::CpuSpecList, Feature::TypedShards].iter().any(|it| !it.is_in(now) && it.is_in(level)) {
-            self.give_nodes_their_lines();
-        }
-        if self.has_extra_constraints() || self.has(Feature::AwaitedDevices) {
-            self.forget_inventory();
-        }
         if self.feature_helpers().is_some() {
             self.forget_inventory();
             self.follow_feature_helpers(false);
@@ -168,7 +133,7 @@ impl Cluster {
             (self.loads, self.age_queue) = self.loads_anew();
         }
         let resets_usage = self.priority_rules().is_some_and(|rules| rules.usage_reset == UsageReset::Now);
-        if resets_usage && !self.replaces_only_filter(command) {
+        if resets_usage && !is_only_filter(&command.source) {
             self.decay_usage(0);
         }
         self.events.push(Event::ConfigChanged { version });
@@ -177,8 +142,7 @@ impl Cluster {
 
     /// Saved filters and the other versions are counted apart, because a script may be generated every few minutes.
     fn forget_old_versions(&mut self, of_filters: bool) {
-        let counts_apart = self.has(Feature::FilterHistory);
-        let of_kind = self.configs.iter().filter(|row| !counts_apart || is_only_filter(&row.source) == of_filters);
+        let of_kind = self.configs.iter().filter(|row| is_only_filter(&row.source) == of_filters);
         let versions: Vec<u64> = of_kind.map(|row| row.version).collect();
         for version in versions.iter().rev().skip(CONFIG_VERSIONS_MAX) {
             self.configs.remove(version, &mut self.changed);

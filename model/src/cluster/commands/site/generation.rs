@@ -43,14 +43,13 @@ impl Cluster {
         meta.next_replica = meta.next_replica.max(command.replica.saturating_add(1));
         let (first_sluid, restored_ms) = (meta.next_sluid, meta.cluster_ms);
         self.pass_over_ids(steps);
-        let holds_jobs = command.holds_jobs && self.has(Feature::RestoreHolds);
-        self.begin_adoption(first_sluid, restored_ms, holds_jobs);
-        if holds_jobs {
+        self.begin_adoption(first_sluid, restored_ms, command.holds_jobs);
+        if command.holds_jobs {
             self.hold_waiting_jobs();
         }
         if self.has(Feature::RestoreGivesNothingBack) {
             self.void_join_tokens();
-            if holds_jobs {
+            if command.holds_jobs {
                 self.hold_crontabs();
             }
         }

@@ -8,7 +8,6 @@ use muster_proto::durable::{
 use prost::Message;
 
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::resources::BitSet;
 
@@ -63,8 +62,7 @@ impl Cluster {
     }
 
     fn check_user_may_set(&self, uid: u32) -> Result<(), Refusal> {
-        if !self.has(Feature::UserTriggers) || !self.config().is_some_and(|config| config.conf.has_word(&USER_TRIGGERS))
-        {
+        if !self.config().is_some_and(|config| config.conf.has_word(&USER_TRIGGERS)) {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
         }
         let own = self.triggers.iter().filter(|row| row.user == uid).count();

@@ -21,7 +21,7 @@ static UNCHANGED: Trust = Trust {
 };
 
 impl Cluster {
-    /// Which certificates hosts accept. It is empty until a command of `Feature::KeyReplacement` changes it.
+    /// Which certificates hosts accept. It is empty until a host is revoked or the authority is replaced.
     pub fn trust(&self) -> &Trust {
         self.trust.iter().next().unwrap_or(&UNCHANGED)
     }

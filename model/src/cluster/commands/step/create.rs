@@ -43,7 +43,7 @@ pub(super) struct Planning<'a> {
 impl Cluster {
     /// When a job is placed. So its script has a step, although a node may start it before the cluster has the report.
     pub(crate) fn place_batch_step(&mut self, sluid: u64) {
-        let Some((job, attempt)) = self.placed(sluid).filter(|_| self.has(Feature::EarlyBatchStep)) else {
+        let Some((job, attempt)) = self.placed(sluid) else {
             return;
         };
         let of_script = allocations(attempt).find(|(part, _)| Some(part.node) == attempt.script_node());
@@ -53,8 +53,8 @@ impl Cluster {
         self.add_step(sluid, made, StepProgress::default());
     }
 
-    /// When an attempt starts to run, creates the extern step if configured. Also the batch step, if the job was placed
-    /// at an older feature level.
+    /// When an attempt starts to run, creates the extern step if configured. Also the batch step, if the stored job
+    /// has none yet.
     pub(crate) fn make_first_steps(&mut self, sluid: u64) {
         let Some(job) = self.jobs.get(sluid).filter(|job| !job.is_external()) else { return };
         let Some(attempt) = job.live_attempt() else { return };
@@ -109,7 +109,7 @@ impl Cluster {
         if job.is_external() {
             return Err(errno::ESLURM_NOT_SUPPORTED.into());
         }
-        if self.has(Feature::StepsOfOwnRun) && self.is_from_earlier_run(command) {
+        if self.is_from_earlier_run(command) {
             return Err(errno::ESLURM_ALREADY_DONE.into());
         }
         let attempt = running_attempt(job)?;
@@ -122,8 +122,8 @@ impl Cluster {
             return Err(Refusal::new(errno::ESLURM_NODES_BUSY, "the job has as many live steps as it may have"));
         }
         let is_interactive = spec.step_id == StepId::INTERACTIVE.0;
-        let overlaps = spec.overlap || (is_interactive && self.has(Feature::InteractiveSteps));
-        if is_interactive && self.has(Feature::InteractiveSteps) && job.step(spec.step_id).is_some() {
+        let overlaps = spec.overlap || is_interactive;
+        if is_interactive && job.step(spec.step_id).is_some() {
             // Nodes and the history know a step by its number, so only the first one has the reserved number.
             spec.step_id = NEXT_STEP;
             spec.overlap = true;
@@ -138,24 +138,21 @@ impl Cluster {
         let rooms = Self::usable_rooms(all, &spec, &wanted, &excluded)?;
         let rules = Rules {
             inventory: self.borrow_inventory(),
-            counts_whole_cores: self.has(Feature::MemoryOfStepCores),
-            may_exceed_tasks_per_node: self.has(Feature::TasksBeyondPerNode),
-            shares_last: self.has(Feature::TasksShareLast),
             rotates: command.takes_any_nodes && wanted.is_empty() && !is_interactive,
         };
         let mut nodes = lay_out(job, &mut spec, &rooms, !wanted.is_empty(), rules)?;
-        if self.has(Feature::StepNodesInJobOrder) && !wanted.is_empty() && !is_arbitrary(&spec.distribution) {
+        if !wanted.is_empty() && !is_arbitrary(&spec.distribution) {
             // `--nodelist` chooses nodes, and does not order them.
             let chosen: BTreeSet<u32> = nodes.iter().map(|it| it.node).collect();
             let rooms: Vec<Room> = all.iter().filter(|it| chosen.contains(&it.allocation.node)).cloned().collect();
             nodes = lay_out(job, &mut spec, &rooms, true, rules).unwrap_or(nodes);
         }
-        if self.has(Feature::StepUsesNamedNodes) && nodes.len() < wanted.len() {
+        if nodes.len() < wanted.len() {
             // The list of a job is a pool. That of a step is not.
             return Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE.into());
         }
         self.check_tasks_per_node(&nodes)?;
-        if command.knows_first_task {
+        if command.knows_first_task || self.has(Feature::RanksOfEveryStep) {
             self.rank_by_topology(job, &spec, &mut nodes);
         }
         spec.ports = self.choose_ports(job, &spec, &nodes)?;
@@ -164,7 +161,7 @@ impl Cluster {
 
     /// `MaxTasksPerNode`, if the site has set it.
     fn check_tasks_per_node(&self, nodes: &[StepNode]) -> Result<(), Refusal> {
-        let conf = self.config().map(|config| &config.conf).filter(|_| self.has(Feature::MaxTasksPerNode));
+        let conf = self.config().map(|config| &config.conf);
         match conf.filter(|conf| conf.setting("MaxTasksPerNode").is_some()).map(|conf| conf.max_tasks_per_node) {
             Some(most) if nodes.iter().any(|node| node.tasks > most) => {
                 Err(Refusal::new(errno::ESLURM_BAD_TASK_COUNT, format!("MaxTasksPerNode is {most}")))

@@ -24,12 +24,6 @@ pub const TASKS_ON_NODE_MAX: u32 = 4_096;
 #[derive(Clone, Copy)]
 pub(super) struct Rules<'a> {
     pub(super) inventory: &'a Inventory,
-    /// `Feature::MemoryOfStepCores`.
-    pub(super) counts_whole_cores: bool,
-    /// `Feature::TasksShareLast`.
-    pub(super) shares_last: bool,
-    /// `Feature::TasksBeyondPerNode`.
-    pub(super) may_exceed_tasks_per_node: bool,
     /// The user has left the choice of nodes to the cluster.
     pub(super) rotates: bool,
 }
@@ -46,7 +40,7 @@ pub(super) fn lay_out(
     let rotation = if rules.rotates && want.nodes < rooms.len() { Some(Rotation::of(job, rooms)) } else { None };
     let placed = place_or_wait(spec, &want, rooms, rotation.as_ref());
     let lacks_cpus = placed.as_ref().is_err_and(|refusal| refusal.error == errno::ESLURM_TOO_MANY_REQUESTED_CPUS);
-    if lacks_cpus && rules.may_exceed_tasks_per_node && spec.ntasks_per_node != 0 && is_block_or_cyclic(spec) {
+    if lacks_cpus && spec.ntasks_per_node != 0 && is_block_or_cyclic(spec) {
         return place_or_wait(spec, &Want { exceeds_tasks_per_node: true, ..want }, rooms, rotation.as_ref());
     }
     placed
@@ -128,24 +122,13 @@ fn fill_in(job: &Job, spec: &mut StepSpec, rooms: &[Room], named: bool, rules: R
     }
     let takes_all_cores = !spec.has_exact_cpus();
     let block_cores = cores::is_block(&spec.distribution, rules.inventory.select);
-    let memory_cpus = memory_cpus(spec, rules);
+    let memory_cpus = memory_cpus(spec);
     let devices = Devices::of(spec, request, &rules.inventory.uncounted_gres)?;
-    Ok(Want {
-        nodes,
-        takes_all_cores,
-        memory_cpus,
-        shares_last: rules.shares_last,
-        exceeds_tasks_per_node: false,
-        block_cores,
-        sizing,
-        devices,
-    })
+    Ok(Want { nodes, takes_all_cores, memory_cpus, exceeds_tasks_per_node: false, block_cores, sizing, devices })
 }
 
-fn memory_cpus(spec: &StepSpec, rules: Rules) -> MemoryCpus {
-    if !rules.counts_whole_cores {
-        MemoryCpus::OfTasks
-    } else if !spec.has_exact_cpus() || spec.sizing().ntasks_per_core != 0 {
+fn memory_cpus(spec: &StepSpec) -> MemoryCpus {
+    if !spec.has_exact_cpus() || spec.sizing().ntasks_per_core != 0 {
         MemoryCpus::OfCores
     } else if spec.overcommit && spec.mem_per_cpu_mib() != 0 {
         MemoryCpus::Shared
@@ -224,7 +207,7 @@ fn choose<'a>(
 fn count_unshared_first(spec: &StepSpec, want: &Want, rooms: &[&Room], slots: &[u32]) -> Option<Vec<u32>> {
     let may_share = spec.overcommit || want.sizing.ntasks_per_core != 0;
     let is_even = is_block_or_cyclic(spec) && !is_packed(spec);
-    if !(want.shares_last && may_share && is_even) {
+    if !may_share || !is_even {
         return None;
     }
     let unshared =

@@ -7,7 +7,6 @@ use muster_dialect::errno;
 use muster_proto::durable::{PortRange, StepNode, StepSpec};
 
 use crate::cluster::command_result::Refusal;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 
@@ -19,8 +18,7 @@ impl Cluster {
         spec: &StepSpec,
         nodes: &[StepNode],
     ) -> Result<Option<PortRange>, Refusal> {
-        let config = self.config().filter(|_| self.has(Feature::StepPorts));
-        let all = config.and_then(|config| config.conf.mpi_ports()).unwrap_or_default();
+        let all = self.config().and_then(|config| config.conf.mpi_ports()).unwrap_or_default();
         let usual = nodes.iter().map(|part| part.tasks).max().unwrap_or(0).saturating_add(1);
         let (count, span) = (spec.port_count.unwrap_or(usual), all.end - all.start);
         if count == 0 || count > span {

@@ -3,7 +3,6 @@
 use muster_dialect::distribution::{Distribution, NodeOrder};
 use muster_proto::durable::{JobKind, StepNode, StepSpec};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
 
@@ -14,7 +13,7 @@ impl Cluster {
         let inventory = self.borrow_inventory();
         let allocation = job.live_attempt().and_then(|attempt| attempt.allocation.as_ref());
         let topology = allocation.and_then(|it| inventory.partitions.get(&it.partition)?.topology.as_ref());
-        let Some(topology) = topology.filter(|_| is_on && self.has(Feature::TopologyRanks)) else { return };
+        let Some(topology) = topology.filter(|_| is_on) else { return };
         let leaf_of = |place: &StepNode| inventory.position_of(place.node).map(|at| topology.leaf_of[at as usize]);
         if !is_block(job, spec, nodes.len()) || nodes.is_sorted_by_key(leaf_of) {
             return;

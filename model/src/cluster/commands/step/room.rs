@@ -14,8 +14,6 @@ pub(super) struct Want {
     pub(super) nodes: usize,
     pub(super) takes_all_cores: bool,
     pub(super) memory_cpus: MemoryCpus,
-    /// Tasks share a CPU or a core only when all nodes are full.
-    pub(super) shares_last: bool,
     /// The tasks do not fit within `--ntasks-per-node`, so it is no limit.
     pub(super) exceeds_tasks_per_node: bool,
     /// Cores are not dealt over the sockets.
@@ -158,7 +156,7 @@ impl<'a> Room<'a> {
         let of_task = spec.cpus_per_task.div_ceil(threads);
         let apart = match want.sizing.ntasks_per_core {
             // With --overcommit, tasks share a core only if there are too few.
-            0 if want.shares_last && spec.overcommit && !spec.cpus_per_task_set => tasks,
+            0 if spec.overcommit && !spec.cpus_per_task_set => tasks,
             0 => 0,
             1 => tasks.saturating_mul(of_task),
             most => tasks.div_ceil(most),

@@ -2,7 +2,6 @@
 
 use muster_proto::durable::{AutomaticRule, AutomationRow, Decision, Restraint, Suspicion};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 
 /// So many nodes or jobs may fail at once by chance, even if `MaxFences` is lower.
@@ -54,9 +53,7 @@ impl Cluster {
             if drained.by_job >= self.drained_max(JOB_SHARE) {
                 return held(Restraint::JobBound, self.drained_max(JOB_SHARE));
             }
-            let is_doubled = !self.has(Feature::LaunchPauses)
-                && self.fails_one_launch_after_another(&decision.suspicion.node, now_ms);
-            let user_max = self.drained_max(USER_SHARE) * if is_doubled { 2 } else { 1 };
+            let user_max = self.drained_max(USER_SHARE);
             if drained.by_user >= user_max {
                 return held(Restraint::UserBound, user_max);
             }

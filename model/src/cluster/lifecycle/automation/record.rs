@@ -3,7 +3,6 @@
 use muster_proto::durable::{AuditRow, AutomationRow, Channel, Decision, Origin, Suspicion, TaskRange};
 
 use crate::cluster::description::Description;
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::audit::AuditSeries;
 use crate::cluster::tables::cluster::Cluster;
 
@@ -20,9 +19,6 @@ impl Cluster {
 
     /// Whether a decision would be recorded. Rules ask again and again while they are held back.
     pub(crate) fn is_worth_recording(&self, decision: &Decision) -> bool {
-        if !self.has(Feature::AutomaticActions) {
-            return false;
-        }
         let is_recent = |known: &&Decision| known.at_ms.abs_diff(decision.at_ms) < Decision::REPEATED_AFTER_MS;
         let of_kind = self.automation().decisions.iter().filter(|known| is_same_kind(known, decision));
         let recent: Vec<&Suspicion> = of_kind.filter(is_recent).map(|known| &known.suspicion).collect();

@@ -10,7 +10,6 @@ use muster_dialect::conf::parameters::SUSPECT_NODES;
 use muster_proto::durable::{Attempt, AutomaticRule, EndCause, FaultKind, QuickFailure, ResumeAfter, Suspicion};
 
 use super::verdict::first_failed_node;
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::next_restart::run_ms;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, is_ending};
@@ -47,7 +46,7 @@ enum Siblings {
 
 impl Cluster {
     pub(super) fn suspects_nodes(&self) -> bool {
-        self.has(Feature::JobRecovery) && self.config().is_some_and(|config| config.conf.has_word(&SUSPECT_NODES))
+        self.config().is_some_and(|config| config.conf.has_word(&SUSPECT_NODES))
     }
 
     /// An attempt is over on all nodes. Its result counts for or against them.
@@ -93,7 +92,7 @@ impl Cluster {
                 failures.remove(0);
             }
         });
-        if self.has(Feature::StrictEvidence) && self.runs_a_job_well(index) {
+        if self.runs_a_job_well(index) {
             return;
         }
         if let Some(why) = self.evidence_against(index, Siblings::DoWell) {
@@ -153,17 +152,16 @@ impl Cluster {
     /// A job does well if it has completed on other nodes, or has run there for much longer than the one that failed.
     fn siblings_of(&self, failed: &Job, index: u32, failed_after_ms: u64) -> Siblings {
         let enough_ms = does_well_after_ms(failed_after_ms);
-        let is_strict = self.has(Feature::StrictEvidence);
         let neighbours = self.jobs.of_user_around(failed.spec().identity.uid, failed.sluid(), NEIGHBOURS_MAX);
         let mut has_waiting = false;
         let mut fails_elsewhere = false;
         for other in neighbours.filter(|other| other.spec().name == failed.spec().name) {
-            if is_strict && !is_same_work(other, failed) {
+            if !is_same_work(other, failed) {
                 continue;
             }
             has_waiting |= other.is_startable();
             let Some(attempt) = other.newest_attempt().filter(|attempt| attempt.start_ms != 0) else { continue };
-            let has_run_here = is_strict && attempt.nodes.iter().any(|part| part.node == index);
+            let has_run_here = attempt.nodes.iter().any(|part| part.node == index);
             if has_run_here || first_failed_node(attempt) == Some(index) {
                 continue;
             }

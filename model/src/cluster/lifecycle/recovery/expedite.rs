@@ -3,7 +3,6 @@
 use muster_dialect::state::JobState;
 use muster_proto::durable::{EndCause, HoldKind};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
@@ -40,6 +39,6 @@ impl Cluster {
     /// `--auto-resume` has its own rules.
     fn expedited_job(&self, sluid: u64) -> Option<&Job> {
         let job = self.jobs.get(sluid)?;
-        (job.spec().expedite && !job.spec().auto_resume && self.has(Feature::ExpeditedHold)).then_some(&**job)
+        (job.spec().expedite && !job.spec().auto_resume).then_some(&**job)
     }
 }

@@ -2,7 +2,6 @@
 
 use muster_proto::durable::{FaultKind, Interruption, NodeFault};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, has_returned, is_ending};
@@ -28,9 +27,6 @@ impl Cluster {
 
     /// Adds a fault that began at `at_ms`.
     pub(crate) fn note_fault_since(&mut self, index: u32, kind: FaultKind, detail: &str, at_ms: u64) {
-        if !self.has(Feature::JobRecovery) {
-            return;
-        }
         let fault = NodeFault { kind: kind.into(), at_ms, detail: shortened(detail) };
         self.edit_node(index, |row| {
             let faults = &mut row.fault_record.get_or_insert_default().faults;
@@ -53,7 +49,7 @@ impl Cluster {
 
     /// Records in the job's attempt that this node has interrupted it.
     pub(crate) fn blame_node(&mut self, sluid: u64, index: u32) {
-        let Some(node) = self.nodes.get(index).filter(|_| self.has(Feature::JobRecovery)) else { return };
+        let Some(node) = self.nodes.get(index) else { return };
         let unrecorded =
             NodeFault { kind: FaultKind::Down.into(), at_ms: self.now_ms(), detail: shortened(&node.row.reason) };
         let fault = self.fault_under(sluid, index).cloned().unwrap_or(unrecorded);
@@ -83,9 +79,6 @@ impl Cluster {
 
     /// The node is failing, and still runs its jobs. Those that recover will leave it.
     pub(crate) fn leave_failing_node(&mut self, index: u32) {
-        if !self.has(Feature::JobRecovery) {
-            return;
-        }
         for sluid in self.nodes.jobs_on(index) {
             let Some((job, attempt)) = self.placed(sluid) else { continue };
             if !job.recovers() || has_returned(attempt, index) {
@@ -118,7 +111,7 @@ impl Cluster {
     /// The job has had its signal, and still runs at the end of its time. Returns true if it stays after all, because
     /// its node was resumed or the decision has changed.
     pub(crate) fn call_off_move(&mut self, job: &Job) -> bool {
-        let Some(attempt) = job.live_attempt().filter(|_| self.has(Feature::AutomaticActions)) else { return false };
+        let Some(attempt) = job.live_attempt() else { return false };
         let is_failing = attempt.nodes.iter().filter_map(|part| self.nodes.get(part.node)).any(|node| node.row.fail);
         // Other failing nodes were counted before the signal.
         if is_failing && self.decide(job.move_suspicion(0), self.now_ms()).acts() {

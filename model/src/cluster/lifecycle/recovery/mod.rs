@@ -6,7 +6,6 @@
 //! ```
 //!
 //! Nothing here frees a node or proves a death: the next attempt still begins only when the last one is over everywhere.
-//! Each entry checks [`Feature::JobRecovery`](crate::cluster::feature::Feature::JobRecovery), or needs a field of its level.
 
 pub(crate) mod faults;
 mod verdict;

@@ -5,7 +5,6 @@ use muster_dialect::step::StepId;
 use muster_proto::durable::{Attempt, FaultKind, HoldKind, Interruption, PendingSignal, Recovery};
 
 use super::verdict::first_failed_node;
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::hold::hold_as;
 use crate::cluster::lifecycle::next_restart::{is_short, run_ms};
 use crate::cluster::tables::cluster::Cluster;
@@ -21,7 +20,6 @@ impl Cluster {
             return;
         }
         let resumes = job.spec().auto_resume;
-        let forgives = self.has(Feature::RestartPauses);
         self.name_failed_node(sluid);
         self.edit_job(sluid, |row| {
             let Some(attempt) = row.attempts.last_mut() else { return };
@@ -31,7 +29,7 @@ impl Cluster {
             if resumes {
                 let recovery = row.recovery.get_or_insert_default();
                 recovery.ran_ms += run_ms(attempt);
-                if is_bad_exit && forgives && fails_elsewhere(recovery, attempt) {
+                if is_bad_exit && fails_elsewhere(recovery, attempt) {
                     recovery.blamed.clear();
                     recovery.avoided.clear();
                 } else if is_bad_exit && let Some(node) = first_failed_node(attempt) {
@@ -72,7 +70,7 @@ impl Cluster {
             return 0;
         };
         self.edit_job(sluid, |row| row.recovery.get_or_insert_default().last = Some(*interruption));
-        let is_limited = job.spec().auto_resume || (job.spec().expedite && self.has(Feature::RestartPauses));
+        let is_limited = job.spec().auto_resume || job.spec().expedite;
         if !is_limited {
             return 0;
         }

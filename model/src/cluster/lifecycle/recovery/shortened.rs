@@ -25,8 +25,7 @@ impl Cluster {
     ///
     /// `--time-min` has its own rule, and the components of a heterogeneous job start only together.
     pub(crate) fn least_shortened_s(&self, job: &Job) -> Option<u32> {
-        let may_shorten = self.has(Feature::ShortenedRestarts)
-            && job.recovers()
+        let may_shorten = job.recovers()
             && job.newest_attempt().is_some_and(|it| it.interruption.is_some() || it.shortened_until_ms != 0)
             && job.spec().timing.time_min_s == 0
             && !job.is_het();

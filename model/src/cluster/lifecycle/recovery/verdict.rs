@@ -7,7 +7,6 @@ use muster_dialect::state::{JobState, Reason};
 use muster_dialect::step::StepId;
 use muster_proto::durable::{Attempt, EndCause, FaultKind, FirstFailure, Interruption};
 
-use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::{Job, has_returned, is_ending};
@@ -22,15 +21,14 @@ impl Cluster {
     pub(crate) fn judge_ending(&mut self, sluid: u64, ending: Ending) -> Ending {
         let Some(job) = self.jobs.get(sluid).cloned() else { return ending };
         let Some(attempt) = job.live_attempt() else { return ending };
-        if !self.has(Feature::JobRecovery) || ending.is_unknown || job.is_external() {
+        if ending.is_unknown || job.is_external() {
             return ending;
         }
         let resumes = job.spec().auto_resume && job.may_requeue() && !self.was_stopped(attempt, ending);
-        let covers_all_failures = resumes && self.has(Feature::RestartPauses);
-        let ending = if covers_all_failures { with_failure_of_last_step(&job, attempt, ending) } else { ending };
+        let ending = if resumes { with_failure_of_last_step(&job, attempt, ending) } else { ending };
         // For example, the file system of the job's output is away.
         let is_unlaunched = ending.cause == EndCause::LaunchFailed && !ending.requeue;
-        let is_bad = is_bad_exit(ending) || (covers_all_failures && is_unlaunched);
+        let is_bad = is_bad_exit(ending) || (resumes && is_unlaunched);
         // A script that was told to leave may exit with 0 after its checkpoint.
         let has_left = attempt.leaves_ms != 0 && ending.cause == EndCause::Exited;
         let is_on_bad_node = attempt.interruption.as_deref().is_some_and(Interruption::is_fault_of_node);
@@ -105,7 +103,7 @@ impl Cluster {
         for component in components {
             let was_provisional = self.jobs.get(component).is_some_and(|job| job.has_provisional_end());
             // A component that its nodes have released has its history already.
-            if was_provisional && self.placed(component).is_none() && self.has(Feature::ProvisionalEnds) && requeue {
+            if was_provisional && self.placed(component).is_none() && requeue {
                 self.edit_attempt(component, |attempt| attempt.is_provisional = false);
             } else if was_provisional {
                 self.end_as_node_failure(component);
@@ -149,7 +147,7 @@ impl Cluster {
 
     /// The state by which commands treat a job. It is the one that listings show.
     pub(crate) fn state_for_commands(&self, job: &Job) -> JobState {
-        if job.may_come_back() && self.has(Feature::ProvisionalEnds) { JobState::Running } else { job.state() }
+        if job.may_come_back() { JobState::Running } else { job.state() }
     }
 
     /// Ends a job that may come back as CANCELLED. Its processes are being ended already.
@@ -170,7 +168,7 @@ impl Cluster {
 
     /// All nodes of this record have released it. A node of another component can still bring the whole job back.
     pub(crate) fn settle_released_exit(&mut self, sluid: u64) {
-        let Some(job) = self.jobs.get(sluid).filter(|job| job.is_het() && self.has(Feature::ProvisionalEnds)) else {
+        let Some(job) = self.jobs.get(sluid).filter(|job| job.is_het()) else {
             return self.settle_bad_exit(sluid);
         };
         if job.may_come_back() && self.jobs.components(job).any(|it| it.may_come_back() && it.live_attempt().is_some())

@@ -84,16 +84,3 @@ fn a_restart_does_not_wait_for_the_node_and_a_resume_ends_the_pause() {
     let named = site.start(on_n4());
     assert_eq!(site.nodes_of(named), [3]);
 }
-
-#[test]
-fn level_12_drains_a_node_that_fails_again_beyond_the_bound_but_never_the_last_one() {
-    let mut site = Site::at_level(12, "");
-    let wide = site.start(plain(3));
-    fail_all_epilogs(&mut site, wide);
-    let mut drained = Vec::new();
-    for _ in 0..6 {
-        fail_prolog(&mut site, plain(1));
-        drained.push(site.drained().len());
-    }
-    assert_eq!(drained, [3, 4, 4, 5, 5, 5]);
-}

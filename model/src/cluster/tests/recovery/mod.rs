@@ -23,7 +23,7 @@ use crate::sched::{Limits, Standing};
 const NODES: u32 = 6;
 const FAILED: u32 = 1 << 8;
 
-/// A cluster at the newest level, with a scheduler that follows it as that of a leader does.
+/// A cluster with a scheduler that follows it as that of a leader does.
 struct Site {
     scene: Scene,
     standing: Standing,
@@ -31,19 +31,12 @@ struct Site {
 
 impl Site {
     fn new(lines: &str) -> Self {
-        Self::at_level(FEATURE_LEVEL_MAX, lines)
-    }
-
-    fn at_level(level: u32, lines: &str) -> Self {
         let words =
             if lines.contains("SlurmctldParameters") { "" } else { "SlurmctldParameters=enable_expedited_requeue\n" };
-        let mut scene = Scene::founded_at(
-            level,
-            &format!(
-                "ClusterName=base\nSlurmctldHost=vm\nSelectType=select/cons_tres\nNodeName=n[1-{NODES}] CPUs=1\n\
+        let mut scene = Scene::with(&format!(
+            "ClusterName=base\nSlurmctldHost=vm\nSelectType=select/cons_tres\nNodeName=n[1-{NODES}] CPUs=1\n\
              PartitionName=train Nodes=ALL Default=YES PriorityTier=2\nPartitionName=low Nodes=ALL\n{words}{lines}\n"
-            ),
-        );
+        ));
         for node in 0..NODES {
             scene.register(node, "boot-1", 1);
         }

@@ -48,15 +48,6 @@ fn a_job_that_may_not_be_requeued_ends_as_node_fail() {
 }
 
 #[test]
-fn an_older_level_keeps_the_first_cause() {
-    let mut site = Site::at_level(Feature::JobRecovery.level() - 1, "");
-    let sluid = noticed_first(&mut site, plain(3));
-    site.scene.lose(2);
-    site.confirm_dead(2);
-    assert_eq!((site.scene.long_state(sluid), site.faults_of(2)), ("FAILED", vec![]));
-}
-
-#[test]
 fn a_bad_exit_is_final_and_mailed_when_all_nodes_have_released_the_job() {
     let mut site = Site::new("");
     let sluid = noticed_first(&mut site, plain(3));
@@ -152,11 +143,9 @@ fn a_node_can_be_resumed_after_an_error_of_a_gpu_and_not_while_one_is_lost() {
 }
 
 #[test]
-fn a_site_with_fence_agents_has_witnesses_from_the_level_on() {
-    let mut site = Site::at_level(Feature::WitnessesBesideAgents.level() - 1, "");
+fn a_site_with_fence_agents_has_witnesses() {
+    let mut site = Site::new("");
     site.scene.add_file("fence.conf", "NodeName=n[1-6] Agent=fence_bmc");
-    assert_eq!(site.scene.cluster.lease_wanted_ms(), 0);
-    site.scene.raise_level();
     assert_eq!(site.scene.cluster.lease_wanted_ms(), 300_000);
 }
 

@@ -28,7 +28,7 @@ impl<'s> Cycle<'s> {
     ) -> Option<(Starts<'a>, Victims<'s>)> {
         let rules = self.accounts.preempt_rules();
         let preempts = |it: &Choice| precedence(rules, &it.prepared, &self.inventory) != Precedence::Plain;
-        if !self.accounts.het_jobs_preempt() || !choices.iter().flatten().any(preempts) {
+        if !choices.iter().flatten().any(preempts) {
             return None;
         }
         let key = (turn.class, turn.place.number);

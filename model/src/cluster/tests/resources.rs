@@ -1,4 +1,4 @@
-//! What feature level 7 changes for jobs, steps, nodes and licenses. Reservations are tested with the scheduler.
+//! Ports of steps, failed nodes, and licenses of servers. Reservations are tested with the scheduler.
 
 use muster_dialect::errno::{self, SlurmError};
 use muster_proto::durable::accounting_change::Change;
@@ -12,10 +12,8 @@ use super::accounting::change;
 use crate::cluster::testing::*;
 use crate::cluster::*;
 
-const LEVEL: u32 = Feature::StepPorts.level();
-
-fn at_level(level: u32, lines: &str) -> Scene {
-    Scene::up_at(level, &format!("{CONF}{lines}"))
+fn up(lines: &str) -> Scene {
+    Scene::up_with(&format!("{CONF}{lines}"))
 }
 
 fn result(outcome: Outcome) -> Result<u32, SlurmError> {
@@ -39,7 +37,7 @@ fn ports(scene: &mut Scene, sluid: u64, port_count: Option<u32>) -> Result<Strin
 #[test]
 fn steps_on_one_node_never_share_a_port() {
     let lines = "MpiParams=ports=100-103\n";
-    let mut scene = at_level(FEATURE_LEVEL_MAX, lines);
+    let mut scene = up(lines);
     let [one, other, elsewhere] = [(0, 1), (0, 2), (1, 1)].map(|place| scene.run(salloc(1), &[place]));
     let mut taken = [ports(&mut scene, one, None).unwrap(), ports(&mut scene, other, Some(2)).unwrap()];
     taken.sort();
@@ -51,41 +49,29 @@ fn steps_on_one_node_never_share_a_port() {
     assert_eq!(ports(&mut scene, elsewhere, Some(4)), Ok("100-103".into()));
     scene.exit(one, 0, 0, 0);
     assert!(ports(&mut scene, other, Some(2)).is_ok());
-
-    let mut older = at_level(LEVEL - 1, lines);
-    let sluid = older.run(salloc(1), &[(0, 1)]);
-    assert_eq!(ports(&mut older, sluid, None), Ok(String::new()));
 }
 
 #[test]
 fn a_step_runs_on_all_nodes_that_it_names() {
-    let is_made = |level| {
-        let mut scene = at_level(level, "");
-        let sluid = scene.run(salloc(2), &[(0, 1), (1, 1)]);
-        step(&mut scene, sluid, StepSpec { nodes: "n[1-2]".into(), min_nodes: 1, max_nodes: 1, ..StepSpec::default() })
-    };
-    assert_eq!(
-        [LEVEL - 1, FEATURE_LEVEL_MAX].map(is_made),
-        [Ok(0), Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE)]
-    );
+    let mut scene = Scene::up();
+    let sluid = scene.run(salloc(2), &[(0, 1), (1, 1)]);
+    let spec = StepSpec { nodes: "n[1-2]".into(), min_nodes: 1, max_nodes: 1, ..StepSpec::default() };
+    assert_eq!(step(&mut scene, sluid, spec), Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE));
 }
 
 #[test]
 fn a_run_remembers_the_node_that_failed() {
-    let failed = |level| {
-        let mut scene = at_level(level, "");
-        let sluid = scene.run(on_nodes(2), &[(0, 1), (1, 1)]);
-        scene.lose(1);
-        scene.job(sluid).newest_attempt().unwrap().failed_node.clone()
-    };
-    assert_eq!([LEVEL - 1, FEATURE_LEVEL_MAX].map(failed), ["", "n2"]);
+    let mut scene = Scene::up();
+    let sluid = scene.run(on_nodes(2), &[(0, 1), (1, 1)]);
+    scene.lose(1);
+    assert_eq!(scene.job(sluid).newest_attempt().unwrap().failed_node, "n2");
 }
 
 #[test]
 fn an_expedited_job_is_first_after_a_failure_and_not_after_its_own_request() {
     let expedited = || JobSpec { expedite: true, requeue: Some(true), ..batch() };
     assert_eq!(result(Scene::up().try_submit(expedited())), Err(errno::ESLURM_NOT_SUPPORTED));
-    let mut scene = at_level(FEATURE_LEVEL_MAX, "SlurmctldParameters=enable_expedited_requeue\n");
+    let mut scene = up("SlurmctldParameters=enable_expedited_requeue\n");
     let older = scene.submit(batch());
     let (failing, asking) = (scene.run(expedited(), &[(0, 1)]), scene.run(expedited(), &[(1, 1)]));
     scene.register(0, "boot-2", 1);
