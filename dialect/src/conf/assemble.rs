@@ -134,8 +134,6 @@ impl Parts {
             gres: self.gres,
             cgroup: self.cgroup,
             oci: None,
-            has_later_settings: false,
-            has_feature_function: false,
             extensions: Vec::new(),
             extension_includes: Vec::new(),
             topology: self.topology,

@@ -173,10 +173,6 @@ pub struct Config {
     pub extension_includes: Vec<(String, String)>,
     pub topology: TopologyConf,
     pub fence: FenceConf,
-    /// The files have a setting of Slurm 26.11, which older versions of Muster refuse.
-    pub has_later_settings: bool,
-    /// Whether a list of nodes has `feature{NAME}`, which older releases refuse.
-    pub has_feature_function: bool,
 
     /// Index into `nodes`, by name.
     pub(super) node_index: BTreeMap<String, u32>,

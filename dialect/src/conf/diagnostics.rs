@@ -85,9 +85,6 @@ pub(super) struct Findings {
     /// Not limited: there is at most one for each word and file.
     refused: Vec<Diagnostic>,
     dropped: usize,
-    /// The files have a setting of a later Slurm.
-    pub(super) has_later_settings: bool,
-    pub(super) has_feature_function: bool,
 }
 
 impl Findings {

@@ -46,10 +46,8 @@ pub struct FenceConf {
     pub agent_dir: String,
     /// `ProofOfDeath`: what else counts as proof that a lost node's work is over.
     pub proof: Proof,
-    /// Whether the file asks for a proof that needs a feature level. The default only takes effect at that level.
+    /// Whether the file asks for witnesses or leases itself. Only then does a node without a freezer keep a lease.
     pub names_proof: bool,
-    /// The site has agents, and has witnesses only by default. Older feature levels give it none.
-    pub is_implied_beside_agents: bool,
     /// `LeaseSec`: time for which a node keeps its work without a renewal; 0: nodes keep no leases.
     pub lease_s: u32,
     /// `WatchdogDevice`: resets a node whose work outlives its lease.
@@ -89,7 +87,6 @@ impl Default for FenceConf {
             agent_dir: "/usr/sbin".to_owned(),
             proof: Proof::Certain,
             names_proof: false,
-            is_implied_beside_agents: false,
             lease_s: 0,
             watchdog: None,
             devices: Vec::new(),
@@ -165,7 +162,6 @@ fn read_global(
     let conf = FenceConf {
         proof,
         names_proof: proof != Proof::Certain && fields.text("ProofOfDeath").is_some(),
-        is_implied_beside_agents: has_agents && proof == Proof::Witness && fields.text("ProofOfDeath").is_none(),
         lease_s,
         watchdog: fields.text("WatchdogDevice").map(str::to_owned),
         auto: fields.boolean("FenceAuto").unwrap_or(defaults.auto),

@@ -24,8 +24,6 @@ pub struct JobContainer {
     pub dirs: Vec<String>,
     pub shared: bool,
     pub entire_step: bool,
-    /// namespace.yaml needs a higher feature level.
-    pub is_from_yaml: bool,
     pub init_script: Option<NamespaceScript>,
     pub clone_script: Option<NamespaceScript>,
     pub clone_epilog: Option<NamespaceScript>,
@@ -72,7 +70,7 @@ impl Config {
         let Some(file) = self.namespace_file() else { return Ok(None) };
         match JobContainerFile::parse(file, self) {
             Ok(parsed) => Ok(parsed.of_node(&node.name, &node.hostname)),
-            // Older releases have ignored this file, so it only causes a warning.
+            // A stored version may have such a file, so it only causes a warning.
             Err(_) if *file.extension == NAMESPACE_YAML => Ok(None),
             Err(why) => Err(why),
         }
@@ -130,7 +128,6 @@ impl JobContainerFile {
             dirs: dirs(&fields),
             shared: is_on("Shared"),
             entire_step: is_on("EntireStepInNS"),
-            is_from_yaml: self.is_yaml,
             init_script: script("InitScript"),
             clone_script: script("CloneNSScript"),
             clone_epilog: script("CloneNSEpilog"),

@@ -78,7 +78,6 @@ fn report(row: &Row, pair: &Pair, findings: &mut Findings) {
         Unsupported => findings.unsupported(pair.key_at, format!("{what} is not supported by this version: {instead}")),
         Ignored => findings.ignored(pair.key_at, format!("{what} is ignored: {instead}")),
     }
-    findings.has_later_settings = true;
 }
 
 #[cfg(test)]
@@ -107,7 +106,6 @@ mod tests {
         for (parsed, effect) in cases {
             let named = of_keys(&parsed).into_iter().find(|it| it.remark.contains("of Slurm 26.11"));
             assert_eq!(named.map(|it| it.effect), Some(effect), "{:?}", parsed.diagnostics);
-            assert!(parsed.config.unwrap().has_later_settings);
         }
     }
 
@@ -115,7 +113,6 @@ mod tests {
     fn the_other_words_of_a_list_stay_and_a_typing_mistake_is_still_an_error() {
         let config = with("SelectTypeParameters=CR_NO_DIST_TOPO,CR_Core_Memory", "", "").config.unwrap();
         assert!(config.select_parameters.memory);
-        assert!(!with("", "", "").config.unwrap().has_later_settings);
         assert!(with("DefSegmentSzie=4", "", "").config.is_none());
     }
 }

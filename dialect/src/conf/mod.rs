@@ -273,8 +273,6 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
         power::settle(&mut config, |key| places.of_setting(key), findings);
         mpi::report(&config, findings);
     }
-    config.has_later_settings = findings.has_later_settings;
-    config.has_feature_function = findings.has_feature_function;
     config
 }
 

@@ -1,4 +1,4 @@
-//! mpi.conf(5): the settings of PMIx. Older releases have ignored the file, so its faults are only warnings.
+//! mpi.conf(5): the settings of PMIx. A stored version may have faults in it, so these are only warnings.
 
 use super::config::Config;
 use super::diagnostics::{Findings, Place, Severity};

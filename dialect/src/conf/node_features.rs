@@ -1,6 +1,6 @@
 //! helpers.conf(5): the features that programs of the site report and change.
 //!
-//! Apply reads this file from feature level 9 on. A change in what is accepted needs a new level.
+//! Apply reads this file, so a change in what is accepted needs a feature level.
 
 use std::collections::BTreeSet;
 
@@ -28,8 +28,6 @@ pub struct FeatureHelpers {
     users: Vec<String>,
     pub boot_time_s: u32,
     pub exec_time_s: u32,
-    /// Before feature level 12, such a file counts as one with errors.
-    pub has_includes: bool,
 }
 
 /// A line with `Feature`.
@@ -52,14 +50,14 @@ impl Config {
 impl Default for FeatureHelpers {
     fn default() -> Self {
         let (lines, changeable, exclusive, users) = Default::default();
-        Self { lines, changeable, exclusive, users, boot_time_s: 300, exec_time_s: 10, has_includes: false }
+        Self { lines, changeable, exclusive, users, boot_time_s: 300, exec_time_s: 10 }
     }
 }
 
 impl FeatureHelpers {
     /// `Err`: a line for each error, with its position.
     pub fn parse(file: &ExtensionFile, config: &Config) -> Result<Self, String> {
-        let mut all = Self { has_includes: file.has_includes(), ..Self::default() };
+        let mut all = Self::default();
         let mut findings = Findings::default();
         for pairs in config.lines_of(file, &|name| key(name).is_some(), &mut findings) {
             all.read_line(&pairs).unwrap_or_else(|(at, why)| findings.error(at, why));

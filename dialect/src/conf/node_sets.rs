@@ -91,7 +91,6 @@ impl Members<'_> {
                 chosen.extend(all.clone());
             } else if let Some(("feature", feature)) = crate::hostlist::function(&name) {
                 chosen.extend(with_feature(self.nodes, feature));
-                findings.has_feature_function = true;
             } else {
                 unknown.push(name);
             }

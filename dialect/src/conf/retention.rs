@@ -68,8 +68,6 @@ pub struct Retention {
     pub archived: BTreeSet<Records>,
     /// Of these files, on the leader's host. Empty: not set.
     pub directory: String,
-    /// The files have one of the keys. Older programs cannot read them.
-    pub is_named: bool,
 }
 
 impl Retention {
@@ -79,8 +77,7 @@ impl Retention {
     }
 
     pub(super) fn read(globals: &Globals, findings: &mut Findings) -> Self {
-        let is_named = globals.fields.values().keys().any(|name| Self::is_key(name));
-        let mut retention = Self { directory: globals.text("ArchiveDir"), is_named, ..Self::default() };
+        let mut retention = Self { directory: globals.text("ArchiveDir"), ..Self::default() };
         let mut refuse = |key: &str, why: &str| findings.error(globals.fields.place(key), format!("{key} {why}"));
         for (records, purge, archive) in Records::KEYS {
             match globals.optional(purge).map(|text| text.parse()) {
@@ -129,7 +126,6 @@ mod tests {
         assert_eq!(read(""), Ok(Retention::default()));
         let set = read("PurgeJobAfter=2days ArchiveJobs=yes ArchiveDir=/a PurgeStepAfter=NONE").unwrap();
         assert_eq!((set.ages, set.archived), ([(Records::Jobs, PurgeAge::Days(2))].into(), [Records::Jobs].into()));
-        assert!(read("PurgeSuspendAfter=1").unwrap().is_named);
         assert!(read("ArchiveJobs=yes").unwrap_err().contains("ArchiveJobs needs ArchiveDir"));
         assert!(read("ArchiveScript=/x").unwrap_err().contains("ArchiveScript is not supported"));
         assert!(read("PurgeJobAfter=1year").unwrap_err().contains("PurgeJobAfter must be"));

@@ -50,7 +50,7 @@ impl Config {
     }
 
     /// The topology of `TopologyPlugin` and topology.conf alone.
-    pub fn conf_topologies(&self) -> Topologies {
+    fn conf_topologies(&self) -> Topologies {
         let (all, none) = (self.topology.clone(), TopologyConf::default());
         let (kind, conf) = match self.topology_plugin.as_str() {
             "topology/tree" => (TopologyKind::Tree, TopologyConf { switches: all.switches, ..none }),
@@ -73,12 +73,6 @@ impl Config {
         self.partitions.iter().filter_map(|it| it.topology.as_ref()).try_for_each(|name| all.named(name).map(drop))?;
         let places: BTreeSet<&String> = self.nodes.iter().filter_map(|node| node.topology.as_ref()).collect();
         places.into_iter().try_for_each(|places| all.check_places(places)).map(|()| None)
-    }
-
-    /// Whether topology.yaml has an unknown key, or a value that had to be converted.
-    pub fn has_converted_topologies(&self) -> bool {
-        self.extension(&TOPOLOGY_YAML)
-            .is_some_and(|file| topology_yaml::parse(&file.text).is_ok_and(|it| it.is_converted))
     }
 
     pub(super) fn report_unknown_topology_keys(&self, findings: &mut Findings) {

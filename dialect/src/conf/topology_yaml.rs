@@ -40,8 +40,6 @@ pub(super) const KEYS: [&str; 13] = [
 pub(super) struct TopologyFile {
     /// In the order of the file.
     pub(super) list: Vec<NamedTopology>,
-    /// It has a form that programs before feature level 11 refuse.
-    pub(super) is_converted: bool,
     pub(super) unknown_keys: Vec<String>,
 }
 
@@ -121,7 +119,7 @@ fn converted(text: &str) -> Option<Result<TopologyFile, String>> {
         None => why,
     };
     let list = topologies(&entries).map_err(with_hint);
-    Some(list.map(|list| TopologyFile { list, is_converted: true, unknown_keys }))
+    Some(list.map(|list| TopologyFile { list, unknown_keys }))
 }
 
 fn topologies(entries: &[Entry]) -> Result<Vec<NamedTopology>, String> {

@@ -89,7 +89,7 @@ mod tests {
         ];
         for (from, to) in forms {
             let read = parse(&strict.replace(from, to)).unwrap();
-            assert_eq!((read.list, read.is_converted), (parse(strict).unwrap().list, true), "{to}");
+            assert_eq!(read.list, parse(strict).unwrap().list, "{to}");
         }
         assert_eq!(parse(&strict.replace("nodes", "rack: 4, nodes")).unwrap().unknown_keys, ["block.blocks[].rack"]);
         assert_eq!(
