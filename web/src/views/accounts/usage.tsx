@@ -149,10 +149,7 @@ function branches(accounts: AccountUsage[]) {
   const groups = new Map<string, AccountUsage[]>();
   for (const it of accounts) {
     const own = accounts.length > 1 ? `${it.account} itself` : it.account;
-    const label =
-      it.lineage
-        .filter((name) => !common.includes(name))
-        .at(-1) ?? own;
+    const label = it.lineage.filter((name) => !common.includes(name)).at(-1) ?? own;
     groups.set(label, [...(groups.get(label) ?? []), it]);
   }
   const total = (members: AccountUsage[]) => sum(members, (it) => it.total_s);
