@@ -84,7 +84,8 @@ impl<'a> Arguments<'a> {
         self.options.iter().filter(move |(name, _)| *name == long).map(|(_, value)| *value)
     }
 
-    fn is_known(&self, long: &str) -> bool {
+    /// Whether the subcommand takes this option.
+    pub(in super::super) fn is_known(&self, long: &str) -> bool {
         self.subcommand.options.iter().any(|opt| opt.long == long)
     }
 

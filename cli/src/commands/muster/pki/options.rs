@@ -53,12 +53,14 @@ pub(super) struct Options {
 
 impl Options {
     pub(super) fn read(arguments: &Arguments<'_>) -> Result<Self, PkiError> {
-        let dir = arguments.value("dir").map(std::path::absolute).transpose();
+        // The subcommands share this function, and each takes only some of the options.
+        let value = |long: &str| if arguments.is_known(long) { arguments.value(long) } else { None };
+        let dir = value("dir").map(std::path::absolute).transpose();
         Ok(Self {
             dir: dir.map_err(|why| PkiError::Usage(format!("--dir: {why}")))?,
-            days: arguments.value("days").map(|text| days("--days", text)).transpose()?.map(|days| days.max(1)),
-            within: arguments.value("within").map(|text| days("--within", text)).transpose()?,
-            all: arguments.has("all"),
+            days: value("days").map(|text| days("--days", text)).transpose()?.map(|days| days.max(1)),
+            within: value("within").map(|text| days("--within", text)).transpose()?,
+            all: value("all").is_some(),
         })
     }
 
