@@ -17,7 +17,7 @@ const READERS: [&str; 8] =
     ["proto/src", "channel/src", "model/src", "raft-store/src", "controller/src", "noded/src", "fields/src", "cli/src"];
 
 /// Only the programs of the previous release read these fields.
-const READ_BY_PREVIOUS_RELEASE: [&str; 1] = ["Knock.knows_refused"];
+const READ_BY_PREVIOUS_RELEASE: [&str; 2] = ["ConfigText.reads_topology_yaml", "Knock.knows_refused"];
 
 /// One line for each unread field.
 pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
