@@ -29,3 +29,16 @@ expect '1 once' "$RC $OUT" "two tasks of srun"
 case_shares
 case_login_host
 case_other_user_and_scancel
+
+# A suspension of the outer job does not count for the time limits of inner jobs.
+submit_inside paused -w n1 <<'SCRIPT'
+srun -Q -t 5 sh -c 'echo runs; until [ -e extended ]; do sleep 0.2; done'
+SCRIPT
+await 60 '*runs*' cat paused.out
+must scontrol suspend "$JOB"
+sleep 15
+must scontrol resume "$JOB"
+await 30 '[6-9]:00' as alice muster inside --job "$JOB" squeue -h -o %l
+touch extended
+await_end paused
+expect_match 'runs .*exit 0' "$OUT" "an inner job after the suspension"

@@ -75,7 +75,12 @@ impl AwaitedNodes {
 
     /// Whether a job that was due at `due_ms` has to wait for this node.
     pub(super) fn is_silent(&mut self, term: &Term, cluster: &Cluster, node: u32, due_ms: u64, now_ms: u64) -> bool {
-        if cluster.slurmd_timeout_ms().is_none() {
+        if term.controller.settings.is_inside {
+            // The outer job may have been suspended, with or without this leader. Its nodes then report the lost time.
+            if self.waits.continued_at.is_some_and(|at| at.elapsed() < RECENT_SILENCE) {
+                return true;
+            }
+        } else if cluster.slurmd_timeout_ms().is_none() {
             return self.since.elapsed() < LIMITS_WAIT_MAX && self.missing.contains(&node);
         }
         // An outage may have begun just before the limit, and no heartbeat is missing yet.
@@ -109,6 +114,8 @@ impl AwaitedNodes {
 struct ReportWaits {
     waited: BTreeMap<u32, Duration>,
     advanced_at: Option<Instant>,
+    /// When this leader has last continued after standing still.
+    continued_at: Option<Instant>,
 }
 
 impl ReportWaits {
@@ -118,6 +125,7 @@ impl ReportWaits {
         let before = std::mem::take(&mut self.waited);
         // This leader has stood still, or had no quorum to take reports.
         if passed >= RECENT_SILENCE {
+            self.continued_at = self.advanced_at;
             return;
         }
         for (node, silence) in awaited {

@@ -28,7 +28,7 @@ impl Agent {
     /// What each heartbeat reports.
     #[must_use]
     pub fn frozen_attempts(&self, now: u64) -> Vec<wire::FrozenAttempt> {
-        let Some(since_ms) = self.frozen_since_ms else { return Vec::new() };
+        let Some(since_ms) = self.frozen_since_ms else { return self.attempts_that_stood_still() };
         let frozen_ms = now.saturating_sub(since_ms);
         let rows = self.attempts.values().filter(|row| self.is_frozen(row));
         rows.map(|row| wire::FrozenAttempt { sluid: row.sluid, attempt: row.attempt, frozen_ms }).collect()
@@ -84,7 +84,7 @@ impl Agent {
         }
     }
 
-    fn extend_limits(&mut self, key: AttemptKey, time_limit_s: u32, frozen_ms: u64, out: &mut Vec<Action>) {
+    pub(super) fn extend_limits(&mut self, key: AttemptKey, time_limit_s: u32, frozen_ms: u64, out: &mut Vec<Action>) {
         let Some(row) = self.attempts.get_mut(&key).filter(|row| !row.is_suspended()) else { return };
         row.time_limit_s = time_limit_s;
         for step in row.steps.iter_mut().filter(|step| step.exit.is_none()) {

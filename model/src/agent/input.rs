@@ -78,6 +78,11 @@ pub enum Input {
         /// Its number.
         seq: u64,
     },
+    /// The daemon and all steps have not run for some time.
+    StoodStill {
+        /// For how long.
+        for_ms: u64,
+    },
     /// Time passed.
     Tick,
 }

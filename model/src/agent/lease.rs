@@ -146,6 +146,9 @@ impl Agent {
         if let Err(why) = self.admit(fencing_token, now, out) {
             return out.push(Action::Refuse { why });
         }
+        if self.lease.beats.iter().any(|(seq, _)| *seq == ack.seq) {
+            self.end_standstill(&ack.confirmed, out);
+        }
         self.want_lease(ack.lease_wanted_ms, out);
         self.witnessing.on_leader_answer(ack, now);
         if !ack.renews || self.kept_ms() == 0 {

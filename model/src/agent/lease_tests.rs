@@ -332,6 +332,28 @@ fn frozen_work_outlasts_its_time_limit_and_continues_when_a_leader_confirms_it()
 }
 
 #[test]
+fn time_in_which_a_node_without_a_lease_has_stood_still_does_not_count_for_a_limit() {
+    let (mut agent, _) = Agent::restore(OPTIONS, "boot", vec![], vec![], 0);
+    agent.on(registered(0, 0), 0);
+    start_job_that_freezes(&mut agent);
+    let answer = |seq| {
+        let Input::HeartbeatAcked(mut ack) = confirmation(seq, 1) else { unreachable!() };
+        ack.lease_wanted_ms = 0;
+        Input::HeartbeatAcked(ack)
+    };
+    agent.on(Input::Beat { seq: 1 }, 10_000);
+    agent.on(Input::StoodStill { for_ms: 90_000 }, 100_000);
+    agent.on(answer(1), 100_000);
+    assert_eq!((agent.on(Input::Tick, 100_000), agent.next_deadline_ms()), (vec![], None));
+    agent.on(Input::Beat { seq: 2 }, 101_000);
+    assert_eq!(agent.frozen_attempts(101_000)[0].frozen_ms, 90_000, "the first heartbeat had not listed it");
+    agent.on(answer(2), 101_100);
+    assert_eq!(agent.frozen_attempts(102_000), []);
+    assert_eq!(fate(&agent.on(Input::Tick, 181_999)), [""; 0]);
+    assert_eq!(fate(&agent.on(Input::Tick, 182_000)), ["terminated"]);
+}
+
+#[test]
 fn work_from_before_the_current_lease_outlasts_its_end() {
     for earlier_ms in [0, 60_000] {
         let (mut agent, _) = Agent::restore(OPTIONS, "boot", vec![], vec![], 0);

@@ -14,7 +14,7 @@ const UNLIMITED: u32 = u32::MAX;
 impl Agent {
     pub(super) fn on_tick(&mut self, now: u64, out: &mut Vec<Action>) {
         let keys: Vec<AttemptKey> =
-            self.attempts.values().filter(|row| !self.is_frozen(row)).map(AttemptRow::key).collect();
+            self.attempts.values().filter(|row| !self.awaits_limit(row)).map(AttemptRow::key).collect();
         for key in keys {
             self.warn(key, now, out);
             self.expire_attempt(key, now, out);
@@ -30,7 +30,7 @@ impl Agent {
         let of_attempts = self
             .attempts
             .values()
-            .filter(|row| row.phase() < Phase::Released && !self.is_frozen(row))
+            .filter(|row| row.phase() < Phase::Released && !self.awaits_limit(row))
             .filter_map(next_of);
         of_attempts.chain(self.lease_deadline_ms()).chain(self.ask_witnesses_at_ms()).min()
     }

@@ -48,6 +48,8 @@ pub struct Agent {
     pub(super) lease: Lease,
     /// Since when the steps are frozen, boot-time clock, ms. After a restart it follows from the end of the lease.
     pub(super) frozen_since_ms: Option<u64>,
+    /// For how long attempts have stood still with the whole node, until a leader has extended their limits.
+    pub(super) stood_still_ms: BTreeMap<AttemptKey, u64>,
     pub(super) witnessing: Witnessing,
     /// The current boot of the machine. Nothing from an earlier boot lives.
     pub(super) boot_id: String,
@@ -65,6 +67,7 @@ impl Agent {
             next_seq: 1,
             lease: Lease::default(),
             frozen_since_ms: None,
+            stood_still_ms: BTreeMap::new(),
             witnessing: Witnessing::default(),
             boot_id: String::new(),
         }
@@ -97,6 +100,7 @@ impl Agent {
             Input::KillFailed { attempt, drain_reason } => self.on_kill_failed(attempt, drain_reason, &mut out),
             Input::EpilogEnded { attempt, failure } => self.on_epilog_ended(attempt, failure, &mut out),
             Input::Acked { seq } => self.on_acked(seq),
+            Input::StoodStill { for_ms } => self.on_stood_still(for_ms),
             Input::Tick => self.on_tick(now_ms, &mut out),
         }
         if self.frozen_since_ms.is_some() && !self.attempts.values().any(|row| self.is_frozen(row)) {

@@ -37,6 +37,7 @@ mod properties;
 mod report;
 mod restore;
 mod row;
+mod standstill;
 mod suspension;
 #[cfg(test)]
 mod tests;

@@ -21,7 +21,7 @@ impl Agent {
     #[must_use]
     pub fn watched_attempts(&self) -> Vec<WatchedAttempt> {
         let mut watched = Vec::new();
-        for row in self.attempts.values().filter(|row| row.phase() == Phase::Prepared && !self.is_frozen(row)) {
+        for row in self.attempts.values().filter(|row| row.phase() == Phase::Prepared && !self.awaits_limit(row)) {
             let spec = row.prepare.as_ref().and_then(|prepare| prepare.spec.as_ref());
             let hang_timeout_s = spec.map_or(0, |spec| spec.hang_timeout_s);
             if hang_timeout_s != 0 {

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use futures::future::OptionFuture;
-use muster_channel::Net;
+use muster_channel::{Net, inside_folder};
 use muster_model::agent::{Action, Agent, Input, StepKey};
 use muster_proto::durable::{GpuHealth, RecordFeatures};
 use muster_proto::wire::{FromNode, Heartbeat, Inventory, Report, from_node};
@@ -31,6 +31,8 @@ use crate::supervisors::Steps;
 const REPEAT_REPORTS: Duration = Duration::from_secs(5);
 /// The longest time between two turns.
 const IDLE: Duration = Duration::from_secs(30);
+/// The loop turns with each repetition of the reports, so after this time without a turn the process has not run.
+const STANDSTILL_MIN_MS: u64 = 2 * REPEAT_REPORTS.as_secs() * 1_000;
 /// Inputs of one kind that share one turn, and one fsync.
 const TURN_MAX: usize = 256;
 /// Shortest heartbeat interval that a leader can set.
@@ -66,6 +68,9 @@ pub(super) struct AgentLoop {
     /// As the leader said last.
     drained: watch::Sender<bool>,
     progress: Progress,
+    /// When this loop has run last, by the boot-time clock. It is kept only under `muster inside`, whose steps are
+    /// stopped together with their daemon.
+    ran_at_ms: Option<u64>,
     /// `None`: this node has no GPUs to watch.
     gpu_health: Option<watch::Receiver<GpuHealth>>,
     pub(super) metering: Option<Metering>,
@@ -86,6 +91,7 @@ impl AgentLoop {
         Self {
             progress: Progress::new(agent.clone(), steps.clone()),
             gpu_health: steps.gpu_health(),
+            ran_at_ms: inside_folder().map(|_| (settings.boot_clock_ms)()),
             settings,
             agent,
             steps,
@@ -140,6 +146,7 @@ impl AgentLoop {
         let mut repeat_at = Instant::now() + REPEAT_REPORTS;
         let mut heartbeat_at = Instant::now() + IDLE;
         loop {
+            self.notice_standstill((self.settings.boot_clock_ms)());
             let wake = self.next_wake();
             tokio::select! {
                 biased;
@@ -261,11 +268,21 @@ impl AgentLoop {
 
     fn on(&mut self, input: Input) {
         let now = (self.settings.boot_clock_ms)();
+        self.notice_standstill(now);
         let ended = if let Input::StepExited { step, .. } = &input { Some(*step) } else { None };
         let actions = self.agent().on(input, now);
         self.carry_out(actions);
         if let Some(step) = ended {
             self.effects.add_exit(step);
+        }
+    }
+
+    fn notice_standstill(&mut self, now: u64) {
+        let Some(ran_at_ms) = &mut self.ran_at_ms else { return };
+        let for_ms = now.saturating_sub(std::mem::replace(ran_at_ms, now));
+        if for_ms >= STANDSTILL_MIN_MS {
+            let actions = self.agent().on(Input::StoodStill { for_ms }, now);
+            self.carry_out(actions);
         }
     }
 
