@@ -8,6 +8,9 @@ use thiserror::Error;
 /// so it must not change.
 pub const LOGIN_FAILED: &str = "user env retrieval failed";
 
+/// How the error of an extern step begins if a required plug-in has failed in it.
+pub const EXTERN_PLUGIN_FAILED: &str = "a SPANK plugin has failed in the extern step";
+
 /// The error of a prolog that the limit of its job has killed. Its node is not at fault.
 pub const PROLOG_LACKS_MEMORY: &str = "the prolog needs more memory than the job has";
 

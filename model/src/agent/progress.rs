@@ -1,6 +1,6 @@
 //! Events from the daemon: prolog, supervisors, containment, epilog.
 
-use muster_dialect::step::{LOGIN_FAILED, PROLOG_LACKS_MEMORY};
+use muster_dialect::step::{EXTERN_PLUGIN_FAILED, LOGIN_FAILED, PROLOG_LACKS_MEMORY};
 use muster_proto::durable::StepExit;
 use muster_proto::wire;
 
@@ -94,6 +94,8 @@ impl Agent {
             return;
         }
         let has_login_failed = step.step == BATCH && exit.error == LOGIN_FAILED;
+        let has_plugin_failed = step.step == EXTERN && exit.error.starts_with(EXTERN_PLUGIN_FAILED);
+        let launch_error = if has_login_failed || has_plugin_failed { Some(exit.error.clone()) } else { None };
         known.exit = Some(StepExit { timed_out: known.timed_out, ..exit });
         row.unproven |= !empty;
         let ending = row.phase() == Phase::Ending;
@@ -108,9 +110,9 @@ impl Agent {
             row.set_phase(Phase::Released);
         }
         let mut reports = Vec::new();
-        // The exit alone would end the job. After a refusal it is requeued and held, and the node is not drained.
-        if has_login_failed {
-            let refusal = self.not_launched(key, LOGIN_FAILED);
+        // After a refusal the job is requeued and held, and the node is not drained. No exit alone has that effect.
+        if let Some(why) = launch_error {
+            let refusal = self.not_launched(key, &why);
             reports.push(self.add_report(key, refusal));
         }
         let report = if releases { self.released_by_exit(step) } else { self.step_exit(step) };

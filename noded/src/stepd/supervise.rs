@@ -5,6 +5,7 @@ use std::path::Path;
 use std::pin::pin;
 use std::rc::Rc;
 
+use muster_dialect::step::EXTERN_PLUGIN_FAILED;
 use muster_proto::durable::{EndCause, StepExit};
 use muster_proto::wire::from_tasks;
 use nix::errno::Errno;
@@ -44,19 +45,7 @@ const OWN_KILL_WAIT_S: u32 = 30;
 /// Runs the step to its end. When this returns, the exit record is written, but some processes may still be left.
 pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Result<()> {
     let record = match plan {
-        None => {
-            state.hold_job_cgroups();
-            if let Err(e) = state.plugins.start(&state.launch, None) {
-                warn!("{}: {e}", state.title);
-            }
-            state.stage.send_replace(Stage::Started);
-            wait_for_end(state).await;
-            if !state.logins().is_empty() {
-                let _ = timeout(CLEANUP, kill_all(state)).await;
-            }
-            state.display.close(state).await;
-            exit(0, "")
-        }
+        None => run_extern(state).await,
         Some(plan) => run_tasks(state, plan).await?,
     };
     // Before the record: the node daemon kills a supervisor that hangs only while there is none.
@@ -79,6 +68,20 @@ pub(super) async fn run(state: &Rc<StepState>, plan: Option<&Plan>) -> io::Resul
     }
     state.stage.send_replace(Stage::Exited(record));
     Ok(())
+}
+
+async fn run_extern(state: &Rc<StepState>) -> StepExit {
+    state.hold_job_cgroups();
+    if let Err(e) = state.plugins.start(&state.launch, None) {
+        return exit(EXIT_CODE_1, &format!("{EXTERN_PLUGIN_FAILED}: {e}"));
+    }
+    state.stage.send_replace(Stage::Started);
+    wait_for_end(state).await;
+    if !state.logins().is_empty() {
+        let _ = timeout(CLEANUP, kill_all(state)).await;
+    }
+    state.display.close(state).await;
+    exit(0, "")
 }
 
 /// Freezes or ends the step when the node's lease ends. Kills until the step has exited, even if it was already being ended.
