@@ -64,7 +64,7 @@ impl Fields {
                             .contains(&key.name))
                         && matches!(key.kind, Kind::Plugin(..) | Kind::Plugins(..)) =>
                 {
-                    findings.warn(pair.value_at, why)
+                    findings.unsupported(pair.value_at, why)
                 }
                 Remark::Error(why) => findings.error(pair.value_at, why),
                 Remark::Warning(why) => findings.ignored(pair.value_at, why),

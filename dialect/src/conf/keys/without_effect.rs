@@ -32,7 +32,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("SchedulerParameters=max_submit_line_size", Harmless("a long line is cut, and its job runs")),
     ("GroupUpdateForce", Harmless("the leader looks up the groups at a submit, and again every `GroupUpdateTime`")),
     ("SlurmctldParameters=reconfig_on_restart", Harmless("nodes always have the active configuration")),
-    ("ArchiveJobEnv ArchiveJobScript ArchiveSuspend PurgeSuspendAfter", Harmless("these records are purged with their job")),
+    ("ArchiveSuspend PurgeSuspendAfter", Harmless("these records are purged with their job")),
     ("DependencyParameters=disable_remote_singleton FederationParameters FederationParameters=fed_display", Harmless("there are no federations")),
     ("JobCompHost JobCompPass JobCompPassScript JobCompPort JobCompUser", Harmless("the feeds that Muster has need only `JobCompLoc`")),
     ("JobAcctGatherFrequency", Harmless("only the interval of tasks takes effect. Energy is sampled at `AcctGatherNodeFreq`")),
@@ -47,6 +47,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("SrunArgs SrunPath", Harmless("it belongs to `scrun`")),
 
     ("AccountingStorageExternalHost", Differs("no other database gets the cluster's jobs")),
+    ("ArchiveJobEnv ArchiveJobScript", Differs("scripts and environments are purged with their job, without an archive")),
     ("PurgeJobEnvAfter PurgeJobScriptAfter", Differs("scripts and environments stay until their job is purged")),
     ("AcctGatherEnergyType=*", Differs("this source of energy is not read")),
     ("AcctGatherFilesystemType AcctGatherInterconnectType AcctGatherProfileType", Differs("these measurements and profiles are not collected")),

@@ -111,6 +111,9 @@ fn of_slurmdbd(pair: &Pair, config: &Config) -> (Effect, &'static str, String) {
         "purgejobenvafter" | "purgejobscriptafter" => {
             (Effect::Differs, "scripts and environments stay until their job is purged")
         }
+        "archivejobenv" | "archivejobscript" if is_on => {
+            (Effect::Differs, "scripts and environments are purged with their job, without an archive")
+        }
         "archivejobenv" | "archivejobscript" | "archivesuspend" | "purgesuspendafter" => {
             (Effect::Ignored, "these records are purged with their job")
         }
