@@ -65,8 +65,12 @@ expect_part "reset to the files: PartitionName=debug MaxTime=5" "$ERR"
 expect "busy infinite debug infinite" "$(sinfo -ho '%R %l' | sort | xargs)"
 
 # Only the change that causes a note prints it. A warning is repeated.
+EDITOR='echo JobSubmitPlugins=pbs >>' run muster config edit
+expect_match "1 .*JobSubmitPlugins=pbs has no effect.*" "$RC $ERR" "an edit"
 printf '%s\n' AccountingStorageType=accounting_storage/slurmdbd MCSPlugin=mcs/user >>"$SLURM_CONF"
-must scontrol reconfigure
+run scontrol reconfigure
+expect_match "1 .*MCSPlugin has no effect.*apply --force.*" "$RC $ERR" "a new restriction that is not enforced"
+must muster config apply --force
 expect "note: accounting / warning: MCSPlugin" "$(grep -oE '(note|warning): \w+' <<<"$ERR" | one_line)" "new findings"
 echo WaitTime=9 >>"$SLURM_CONF"
 must scontrol reconfigure

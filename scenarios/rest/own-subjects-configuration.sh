@@ -13,6 +13,11 @@ expect_error 422 2010
 api "$ROOT" GET reconfigure
 expect_match '422 .*soon.*' "$STATUS $(got '.errors[0].source')"
 set_kill_wait 5
+(umask 077 && echo '# hush' >"$DIR/etc/more.conf")
+echo 'Include more.conf' >>"$SLURM_CONF"
+api "$ROOT" GET reconfigure
+expect_match '422 more.conf: not all users can read this file.*' "$STATUS $(got '.errors[0].source')"
+sed -i /more.conf/d "$SLURM_CONF"
 echo FenceAuto=no >"$DIR/etc/fence.conf"
 must_api "$ROOT" GET reconfigure
 rm "$DIR/etc/fence.conf"

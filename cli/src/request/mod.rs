@@ -26,7 +26,6 @@ mod line;
 mod missing_effects;
 pub(crate) mod new_config;
 pub(crate) mod plugins;
-pub(crate) mod private_files;
 pub(crate) mod purge;
 mod report;
 mod step_options;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use muster_channel::outside::private_paths;
 use muster_channel::{CallError, Home, NoAuth};
 use muster_dialect::conf::{self, Diagnostic, LOCAL_KEYS, Outcome, Parsed, Severity, Statements, file_name};
 use muster_dialect::errno;
@@ -10,7 +11,6 @@ use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::{ConfigText, Done, HostConfig, ListHostConfigs, Reconfigure, ShowConfig, reply, request};
 use tokio::time::timeout;
 
-use super::private_files;
 use crate::connect::{Disk, Reach, Refusal, Reporter, unexpected};
 
 /// A controller answers within three seconds, even if its files hang.
@@ -77,8 +77,8 @@ pub(crate) async fn apply_files(
     path: &str,
     request: Reconfigure,
 ) -> Result<(), Refusal> {
-    let may_publish = request.force;
-    apply(reach, reporter, path, request, may_publish).await
+    let is_accepted = request.force;
+    apply(reach, reporter, path, request, is_accepted).await
 }
 
 /// The same for files whose report the operator has accepted.
@@ -96,7 +96,7 @@ async fn apply(
     reporter: Reporter,
     path: &str,
     mut request: Reconfigure,
-    may_publish: bool,
+    is_accepted: bool,
 ) -> Result<(), Refusal> {
     let base = in_force(reach).await?;
     if is_copy(path) {
@@ -111,8 +111,8 @@ async fn apply(
         let text = "the files have errors, and nothing has changed".to_owned();
         return Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before: own.errors(), text });
     }
-    if !may_publish {
-        check_nothing_private_is_new(&own.files, &base)?;
+    if !is_accepted {
+        check_additions(&own.files, &private_paths(&own.files), &base)?;
     }
     if Statements::of(&own.files) == Statements::of(&texts(&base)) {
         check_no_edit_waits(reach, &base, &own, &request).await?;
@@ -142,16 +142,17 @@ async fn apply(
     Ok(())
 }
 
-/// A private file that the version in force has is public already.
-fn check_nothing_private_is_new(files: &[(String, String)], base: &ConfigText) -> Result<(), Refusal> {
-    let known = texts(base);
-    let mut private = private_files::verdicts(files);
-    private.retain(|verdict| known.iter().all(|(path, _)| file_name(path) != verdict.file));
-    if private.is_empty() {
+/// Makes the check of `muster adopt` for what `files` add to `base`. `private`: the paths that not all users can read.
+pub(crate) fn check_additions(
+    files: &[(String, String)],
+    private: &[String],
+    base: &ConfigText,
+) -> Result<(), Refusal> {
+    let before = conf::survey::added_obstacles(files, private, &texts(base));
+    if before.is_empty() {
         return Ok(());
     }
-    let before = private.iter().map(|verdict| format!("{}: {}", verdict.file, verdict.remark)).collect();
-    let text = "nothing has changed: \"muster config apply --force\" publishes these files as they are".to_owned();
+    let text = "nothing has changed: \"muster config apply --force\" accepts these files as they are".to_owned();
     Err(Refusal { error: errno::SLURM_ERROR, filter: Default::default(), before, text })
 }
 

@@ -18,6 +18,6 @@ mod watchdog;
 
 pub(crate) use admission::{ask_until_member, update_address};
 pub use own_files::OwnFiles;
-pub(crate) use own_files::{await_saved_filter, edited_files, follow_own_files};
+pub(crate) use own_files::{await_saved_filter, check_additions, edited_files, follow_own_files};
 pub(crate) use start_replica::{open_replica, start_replica};
 pub(crate) use superseded::is_superseded;

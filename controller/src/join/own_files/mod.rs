@@ -6,6 +6,7 @@
 //! at any time ──► a saved job_submit.lua ────────────────┘
 //! ```
 
+mod additions;
 mod edits;
 mod filter;
 mod majority;
@@ -18,6 +19,7 @@ use std::sync::Arc;
 
 use muster_proto::durable::ConfigFiles;
 
+pub(crate) use self::additions::check_additions;
 pub(crate) use self::filter::await_saved_filter;
 pub(crate) use self::record::edited_files;
 use self::request::Requester;

@@ -10,6 +10,7 @@ use muster_proto::wire::Reconfigure;
 use tokio::time::{Instant, timeout};
 
 use super::OwnFiles;
+use super::additions::check_additions;
 use super::edits::{Edits, Obstacle, Record, text_of};
 use super::majority::has_majority;
 use super::record::{read_own, update};
@@ -95,6 +96,7 @@ async fn send(
     in_force: &InForce,
 ) -> Result<Sent, Obstacle> {
     let (files, doubt) = edits.judge(record, &requester.history())?;
+    check_additions(&files, &in_force.files).await.map_err(Obstacle::Invalid)?;
     if let Some(doubt) = doubt
         && !has_majority(&requester.files_of_controllers().await, own, &edits.paths, &files, in_force)
     {

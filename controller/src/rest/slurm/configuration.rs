@@ -18,6 +18,7 @@ use muster_proto::wire::{ConfigText, HostConfig, ListHostConfigs, Reconfigure, S
 
 use super::cluster::{PING_MAX, controllers};
 use crate::config::with_sisters;
+use crate::join::check_additions;
 use crate::request::Refusal;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, problem_of, unexpected};
@@ -79,6 +80,7 @@ async fn with_own_files(call: &mut RestCall) -> Result<Reconfigure, Problem> {
             .add("This controller has no files of its own, so the version in force stays".to_owned(), "reconfigure");
         return Ok(Reconfigure { files: Some(base.files.clone()), ..request });
     }
+    check_additions(&files, &base.files).await.map_err(|why| Problem::new(errno::SLURM_ERROR, FAILED, why))?;
     // The cluster knows files by their host and their path.
     call.host = nix::unistd::gethostname().unwrap_or_default().to_string_lossy().into_owned();
     let same_files = same_files(controllers, &own);

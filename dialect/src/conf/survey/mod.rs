@@ -3,8 +3,10 @@
 //! Nothing is listed a second time here: the effect of a key follows from its row in the tables of keys, and from the
 //! findings of the parser at its place.
 
+mod additions;
 mod other_files;
 
+pub use additions::{added_obstacles, is_for_controllers, of_private_files};
 pub use other_files::{OTHER_FILES, other_file};
 
 pub use super::lexer::included_paths;

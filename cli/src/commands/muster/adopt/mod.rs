@@ -21,7 +21,6 @@ use super::command_line::{Arguments, JSON, Subcommand, flag};
 use super::{REPORTER, print, told};
 use crate::connect::{Reach, Site, block_on, os_error};
 use crate::request::new_config::{apply_adopted_files, read_proposal};
-use crate::request::private_files;
 pub(super) use record::AdoptionRecord;
 
 pub(super) const FORCE: Opt =
@@ -87,7 +86,7 @@ fn verdicts_on(root: &str, parsed: &Parsed) -> Vec<Verdict> {
     if let Some(config) = parsed.readable() {
         verdicts.extend(other_files(root, config));
     }
-    verdicts.extend(private_files::verdicts(&parsed.files));
+    verdicts.extend(survey::of_private_files(&parsed.files, &muster_channel::outside::private_paths(&parsed.files)));
     verdicts.sort();
     verdicts
 }
@@ -197,7 +196,7 @@ fn store_copy(site: &Site, home: &Home) -> io::Result<()> {
     let copies = conf::relocate(texts, &site.config.cluster_name);
     let (mut public, mut private) = (Vec::new(), Vec::new());
     for ((path, _), copy) in site.files.iter().zip(copies) {
-        if private_files::is_for_controllers(path, &site.files) {
+        if survey::is_for_controllers(path, &site.files) {
             private.push(copy);
         } else {
             public.push(copy);

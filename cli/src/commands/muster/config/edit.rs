@@ -10,7 +10,7 @@ use muster_dialect::conf::{self, Stored, directory_of, file_name};
 
 use super::{REPORTER, refused};
 use crate::connect::{Reach, Refusal, os_error, to_stderr};
-use crate::request::new_config::{apply_version, in_force, is_stale, texts};
+use crate::request::new_config::{apply_version, check_additions, in_force, is_stale, texts};
 
 type Files = Vec<(String, String)>;
 
@@ -23,7 +23,10 @@ pub(super) async fn run(reach: &Reach, name: Option<&str>, why: Option<String>) 
     let applied = match edit(&draft, files, index) {
         Ok(Some(files)) => {
             let why = why.unwrap_or_else(|| "muster config edit".to_owned());
-            apply_version(reach, REPORTER, &base, files.into_iter().collect(), why).await
+            match check_additions(&files, &[], &base) {
+                Ok(()) => apply_version(reach, REPORTER, &base, files.into_iter().collect(), why).await,
+                Err(refusal) => Err(Refusal { text: "nothing has changed".to_owned(), ..refusal }),
+            }
         }
         Ok(None) => {
             REPORTER.info("the file is the same, and nothing has changed");

@@ -78,6 +78,12 @@ fn check(path: &str) -> u8 {
     let mut findings: String = parsed.diagnostics.iter().map(|found| format!("{found}\n")).collect();
     let Some(config) = &parsed.config else { return print(&findings).max(1) };
     findings.extend(config.check_topologies().ok().flatten().map(|why| format!("warning: {why}\n")));
+    // The cluster publishes slurm.conf in any case, and tools such as Ansible check a private copy of it.
+    let mut private = muster_channel::outside::private_paths(&parsed.files);
+    private.retain(|path| *path != parsed.files[0].0);
+    for verdict in survey::of_private_files(&parsed.files, &private) {
+        findings += &format!("warning: {}: {}\n", verdict.file, verdict.remark);
+    }
     let (files, nodes, partitions) = (parsed.files.len(), config.nodes.len(), config.partitions.len());
     let printed =
         print(&format!("{findings}{path} is valid. Files: {files}, nodes: {nodes}, partitions: {partitions}\n"));
