@@ -71,7 +71,7 @@ impl Fields {
             }
         }
         let Some(value) = value else { return };
-        // Older versions refuse each such line. The feature level is checked only for the last one.
+        // Otherwise a later line would turn the site's key off unnoticed.
         if key.name == "AuthType" && self.text(key.name) == Some(AUTH_SLURM) && self.get(key.name) != Some(&value) {
             findings.error(pair.value_at, format!("an earlier line has AuthType={AUTH_SLURM}: remove one of them"));
         }

@@ -35,7 +35,6 @@ macro_rules! features {
 }
 
 features! {
-    RestartKeepsChanges = 13, "The changed files of a controller that restarts reset only those changes of `scontrol` whose setting they change.";
     LicensesUntilReleased = 15, "A run that has ended keeps its licenses until no process of it is left.";
     EveryFailedEpilog = 15, "Every failed epilog drains its node.";
     SizesOfRuns = 15, "A run keeps each of its sizes, the times of its suspensions, and the account that it had before a requeue.";

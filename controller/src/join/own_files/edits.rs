@@ -43,8 +43,6 @@ pub(super) enum Obstacle {
     RemovesAll(&'static str),
     #[error("{0}, and no majority of the controllers has the same unsent edit")]
     NoMajority(Doubt),
-    #[error("at this feature level, a new version would reset what scontrol has changed ({0})")]
-    WouldReset(String),
     /// The leader has refused the new version.
     #[error("{0}")]
     Refused(String),

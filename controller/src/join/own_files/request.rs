@@ -6,7 +6,6 @@ use std::time::Duration;
 use futures::future::join_all;
 use muster_channel::{CallError, Client, ClientOptions};
 use muster_dialect::errno::SlurmError;
-use muster_model::cluster::Feature;
 use muster_model::config::InForce;
 use muster_proto::durable::ConfigRow;
 use muster_proto::wire::request::Body;
@@ -53,12 +52,6 @@ impl Requester {
     /// The versions that the cluster keeps, oldest first.
     pub(super) fn history(&self) -> Vec<ConfigRow> {
         self.member.local.read(|cluster| cluster.configs.iter().cloned().collect())
-    }
-
-    /// Without `feature`, a new version resets the changes made with `scontrol update`.
-    pub(super) fn check_changes_stay(&self, feature: Feature) -> Result<(), Obstacle> {
-        let lost = self.member.local.read(|it| if it.has(feature) { Vec::new() } else { it.runtime_changes() });
-        lost.into_iter().next().map_or(Ok(()), |change| Err(Obstacle::WouldReset(change)))
     }
 
     pub(super) async fn send(&self, request: Reconfigure) -> Result<Sent, Obstacle> {

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use muster_fields::own::doctor::CHANGED_FILES_SUBJECT;
-use muster_model::cluster::Feature;
 use muster_model::config::InForce;
 use muster_proto::durable::ConfigFiles;
 use muster_proto::wire::Reconfigure;
@@ -102,7 +101,6 @@ async fn send(
     {
         return Err(Obstacle::NoMajority(doubt));
     }
-    requester.check_changes_stay(Feature::RestartKeepsChanges)?;
     // A later command on this host may undo what came from its files. So a version with other texts does not name them.
     let has_own_texts = Record::of(&files).edits(own, &files).paths.is_empty();
     let request = Reconfigure {
