@@ -99,12 +99,11 @@ fn fill_new_rows(store: &OlderStore, convert: Converter<'_>) -> Result<AppliedRe
 
 /// Only the old program can apply its commands, and dropping one could lose a change that was acknowledged.
 fn check_all_applied(log: &dyn LogFiles, applied: Option<&AppliedRecord>) -> Result<(), BackupError> {
-    let Some(entry) = first_unapplied(log, applied)? else { return Ok(()) };
+    let Some(index) = first_unapplied(log, applied)? else { return Ok(()) };
     Err(BackupError::Refused(format!(
-        "entry {} of its log is not applied, and only the version that wrote format {OLD_FORMAT} can apply it. Start \
+        "entry {index} of its log is not applied, and only the version that wrote format {OLD_FORMAT} can apply it. Start \
          the old controllers again, wait for a leader, and stop them together with SIGTERM. Or leave this store out, \
-         if the other controllers are a majority: {OLDER_RELEASES_PAGE} says how",
-        entry.index
+         if the other controllers are a majority: {OLDER_RELEASES_PAGE} says how"
     )))
 }
 

@@ -101,6 +101,10 @@ fn an_old_store_with_unapplied_entries_is_not_even_lifted() {
 fn an_old_store_without_rows_has_the_level_of_its_founding() {
     let folder = unpack("2");
     let path = store_of(&folder, "c1");
+    // A leader may propose a batch before the founding.
+    let early = LogRecord { at: Position { term: 1, index: 1 }, payload: Some(Payload::Batch(Default::default())) };
+    let put = store::LogOp::Put { index: 1, record: early.encode_to_vec().into() };
+    store::open_to_lift(&path).unwrap().unwrap().log().write(&[put]).unwrap();
     fs::remove_dir_all(path.join("rows-1")).unwrap();
     assert_refused_unchanged(&path, 3, true);
 }

@@ -6,6 +6,7 @@
 use std::io;
 use std::path::Path;
 
+use bytes::Bytes;
 use muster_model::cluster::{FEATURE_LEVEL_MIN, Table};
 use muster_proto::durable::{Batch, command::Body};
 use prost::Message;
@@ -23,35 +24,63 @@ pub(super) fn find(directory: &Path) -> Result<Option<OldLevel>, OpenError> {
     if level_of_rows.is_some_and(|level| level >= FEATURE_LEVEL_MIN) {
         return Ok(None);
     }
-    let unapplied = read_log(directory, applied.as_ref())?;
-    // A young cluster that was killed has flushed no row.
-    let level = level_of_rows.or_else(|| founding_level(&unapplied.as_ref()?.batch));
+    let path = directory.join("log");
+    if !is_database(&path) {
+        return Ok(level_of_rows.map(|level| OldLevel { level, unapplied: None }));
+    }
+    let log = RocksLog::open_read_only(&path, &directory.join("watermark"))?;
+    find_in_log(&log, level_of_rows, applied.as_ref()).map_err(|error| OpenError::Io { path, why: error.to_string() })
+}
+
+/// The first entry with commands that the rows lack. Raft's own entries do not count: every release applies them alike.
+pub(crate) fn first_unapplied(log: &dyn LogFiles, applied: Option<&AppliedRecord>) -> io::Result<Option<u64>> {
+    let from = applied.map_or(0, |applied| applied.at.index + 1);
+    Ok(next_batch(log, from)?.map(|(index, _)| index))
+}
+
+fn find_in_log(
+    log: &dyn LogFiles,
+    level_of_rows: Option<u32>,
+    applied: Option<&AppliedRecord>,
+) -> io::Result<Option<OldLevel>> {
+    let level = match level_of_rows {
+        Some(level) => Some(level),
+        // A young cluster that was killed has flushed no row.
+        None => first_level(log)?,
+    };
     match level {
         Some(level) if level < FEATURE_LEVEL_MIN => {
-            Ok(Some(OldLevel { level, unapplied: unapplied.map(|entry| entry.index) }))
+            Ok(Some(OldLevel { level, unapplied: first_unapplied(log, applied)? }))
         }
         _ => Ok(None),
     }
 }
 
-/// A log entry with commands that the rows lack.
-pub(crate) struct UnappliedEntry {
-    pub(crate) index: u64,
-    batch: bytes::Bytes,
+/// The level of the first batch that names one, which is the founding. A leader may have proposed others before it.
+fn first_level(log: &dyn LogFiles) -> io::Result<Option<u32>> {
+    let mut from = 0;
+    while let Some((index, bytes)) = next_batch(log, from)? {
+        let batch = Batch::decode(bytes).unwrap_or_default();
+        let level = match batch.commands.first().and_then(|command| command.body.as_ref()) {
+            Some(Body::FoundCluster(found)) => found.feature_level,
+            _ => batch.feature_level,
+        };
+        if level != 0 {
+            return Ok(Some(level));
+        }
+        from = index + 1;
+    }
+    Ok(None)
 }
 
-/// The first such entry. Raft's own entries do not count, because every release applies them alike.
-pub(crate) fn first_unapplied(
-    log: &dyn LogFiles,
-    applied: Option<&AppliedRecord>,
-) -> io::Result<Option<UnappliedEntry>> {
-    let mut next = applied.map_or(0, |applied| applied.at.index + 1);
-    while let Some(bytes) = log.read(next, u64::MAX, 0)?.into_iter().next() {
+/// The first entry with commands from the index `from` on.
+fn next_batch(log: &dyn LogFiles, mut from: u64) -> io::Result<Option<(u64, Bytes)>> {
+    while let Some(bytes) = log.read(from, u64::MAX, 0)?.into_iter().next() {
         let record = LogRecord::decode(bytes).map_err(failure)?;
         if let Some(Payload::Batch(batch)) = record.payload {
-            return Ok(Some(UnappliedEntry { index: record.at.index, batch }));
+            return Ok(Some((record.at.index, batch)));
         }
-        next = record.at.index + 1;
+        from = record.at.index + 1;
     }
     Ok(None)
 }
@@ -74,23 +103,7 @@ fn read_rows(directory: &Path) -> Result<(Option<u32>, Option<AppliedRecord>), O
     Ok((level, rows.applied().map_err(damaged)?))
 }
 
-fn read_log(directory: &Path, applied: Option<&AppliedRecord>) -> Result<Option<UnappliedEntry>, OpenError> {
-    let path = directory.join("log");
-    if !is_database(&path) {
-        return Ok(None);
-    }
-    let log = RocksLog::open_read_only(&path, &directory.join("watermark"))?;
-    first_unapplied(&log, applied).map_err(|error| OpenError::Io { path, why: error.to_string() })
-}
-
 /// RocksDB writes this file last when it creates a database.
 fn is_database(path: &Path) -> bool {
     path.join("CURRENT").exists()
-}
-
-fn founding_level(batch: &[u8]) -> Option<u32> {
-    match Batch::decode(batch).ok()?.commands.into_iter().next()?.body? {
-        Body::FoundCluster(found) => Some(found.feature_level),
-        _ => None,
-    }
 }
