@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muster_channel::Home;
-use muster_dialect::conf::extensions::{BURST_BUFFER, CLI_FILTER};
+use muster_dialect::conf::extensions::{BURST_BUFFER, CLI_FILTER, PLUGSTACK};
 use muster_dialect::conf::{AccountingStorage, Config};
 use muster_dialect::hostlist;
 use muster_dialect::mpi::MpiType;
@@ -66,7 +66,12 @@ impl ChangedDefaults {
     }
 
     fn add_settings(&mut self, config: &Config, has_token_key: bool) {
+        let has_plugins = config.extension(&PLUGSTACK).is_some() || !config.uses(&PLUGSTACK);
         let rows = [
+            (
+                has_plugins && config.scripts.prolog_flags.contain,
+                "A required SPANK plugin that fails in the extern step will stop its job",
+            ),
             (!config.scripts.epilog.is_empty(), "Every failed Epilog will drain its node, however many fail"),
             (config.scripts.task_epilog.is_some(), "A TaskEpilog that hangs will hold its step until the time limit"),
             (
@@ -207,6 +212,7 @@ mod tests {
             ("ProctrackType=proctrack/linuxproc", "keeps the leases: n1"),
             ("SuspendProgram=/s\nResumeProgram=/r", "starts one: n3"),
             ("Epilog=/e", "however many fail"),
+            ("PrologFlags=Contain\nPlugStackConfig=/p", "will stop its job"),
             ("TaskEpilog=/t", "until the time limit"),
             ("Licenses=solver", "until there is proof"),
             ("MpiDefault=lam", "the type of MpiDefault"),
