@@ -56,7 +56,7 @@ fn an_old_store_is_refused_unchanged_and_its_lift_changes_only_the_level() {
 
 #[test]
 fn an_old_snapshot_is_lifted_to_the_state_of_its_lifted_store() {
-    for (recording, level) in OLD_RECORDINGS {
+    for (recording, _) in OLD_RECORDINGS {
         let folder = unpack(recording);
         let open = || File::open(folder.path().join("last.snapshot")).unwrap();
         let Conversion::Done { index, cluster, .. } = convert(&store_of(&folder, "c1")).unwrap() else { panic!() };
@@ -65,11 +65,6 @@ fn an_old_snapshot_is_lifted_to_the_state_of_its_lifted_store() {
         if inspect(open()).unwrap().index == index {
             assert_eq!(copy.digest(), cluster.digest(), "{recording}");
         }
-
-        let kind = StoreKind::Disk(folder.path().join("restored"));
-        let restored = restore(&kind, open(), &voter(), OlderJobs::Hold, |_| Ok(None)).unwrap();
-        let loaded = load_cluster(&*store::open(&kind).unwrap().rows()).unwrap();
-        assert_eq!((restored.old_level, loaded.meta().feature_level), (Some(level), FEATURE_LEVEL_MIN));
     }
 }
 

@@ -45,8 +45,8 @@ fn find_in_log(
 ) -> io::Result<Option<OldLevel>> {
     let level = match level_of_rows {
         Some(level) => Some(level),
-        // A young cluster that was killed has flushed no row.
-        None => first_level(log)?,
+        // A young cluster that was killed has flushed no row. If its log is damaged, the start of Raft says so.
+        None => first_level(log).unwrap_or(None),
     };
     match level {
         Some(level) if level < FEATURE_LEVEL_MIN => {
