@@ -1,4 +1,5 @@
-//! `muster-bridge`: schedules pods of Kubernetes as external jobs (docs/adr/0065).
+//! `muster-bridge`: schedules pods of Kubernetes as external jobs
+//! (docs/internals/extensions.md#external-jobs-and-pods).
 //!
 //! It keeps only a copy of pods and nodes from one round to the next, and never takes a failed read for an empty list.
 //! `round` reads both systems through `muster` and `kubernetes`, which uses `mirror` and `workload`.

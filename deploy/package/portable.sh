@@ -1,4 +1,5 @@
-# Builds programs that run on every supported distribution (docs/adr/0040). Sourced by deploy/release.
+# Builds programs that run on every supported distribution (docs/internals/upgrades.md#builds-and-packages). Sourced by
+# deploy/release.
 # zig compiles C and C++ for each architecture and links against the symbols of an old glibc.
 # shellcheck shell=bash
 

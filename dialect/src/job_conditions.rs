@@ -1,4 +1,4 @@
-//! The conditions by which a cancel selects jobs (ADR 77).
+//! The conditions by which a cancel selects jobs (docs/internals/clients.md#conditions-of-a-change).
 //!
 //! `scancel`, the REST API, the leader and apply all read them into [`JobConditions`]. A condition that is not given is
 //! absent there, and an empty one cannot be stored, so it is never taken for "all".

@@ -2,7 +2,7 @@
 # A task that a SPANK plug-in moves out of its cgroups ends with its job, and with the lease of its node. That holds also
 # while a plug-in blocks the supervisor. No plug-in blocks the node daemon.
 # It takes a minute.
-# docs/adr/0056-spank-runs-in-the-supervisor.md
+# docs/internals/extensions.md#spank
 # shellcheck disable=SC2016 # the job expands them
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/spank.sh"

@@ -1,7 +1,7 @@
 #!/bin/bash
 # A large script passes a slow link, although the probes of its route wait behind it. If large packets are lost to several controllers,
 # a command still finds the one that it reaches.
-# docs/adr/0089-followers-relay-connections.md
+# docs/internals/clients.md#relays
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/outages.sh"
 need tc nft

@@ -1,6 +1,6 @@
 #!/bin/bash
 # A new maintenance names the jobs that reach into it. A job that recovers runs until it begins, and its output says so.
-# docs/using/training.md, docs/operating/reservations.md
+# docs/using/training.md, docs/operating/scheduling.md
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain ReturnToService=1 SlurmctldParameters=enable_expedited_requeue
 

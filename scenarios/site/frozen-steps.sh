@@ -1,5 +1,6 @@
 #!/bin/bash
-# Without controllers and witnesses, the nodes freeze their jobs, which continue afterwards (docs/adr/0083).
+# Without controllers and witnesses, the nodes freeze their jobs, which continue afterwards
+# (docs/internals/failures.md#frozen-jobs).
 # n2 also loses its network, so its task waits for NFS when the lease ends. The watchdog resets neither node.
 . "$(dirname "$0")/lib/test.sh"
 

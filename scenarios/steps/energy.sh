@@ -1,6 +1,7 @@
 #!/bin/bash
 # Jobs get their shares of a node's energy, from RAPL, the GPUs' libraries or the BMC. A wrap or a restart loses nothing.
-# slurm.conf(5) AcctGatherEnergyType; acct_gather.conf(5); sacct(1), sstat(1) ConsumedEnergy; docs/adr/0066.
+# slurm.conf(5) AcctGatherEnergyType; acct_gather.conf(5); sacct(1), sstat(1) ConsumedEnergy;
+# docs/internals/nodes.md#energy.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 need cc ipmi_sim ipmitool

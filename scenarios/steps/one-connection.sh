@@ -1,6 +1,6 @@
 #!/bin/bash
 # A command makes one connection, whichever controller leads. A wrong or foreign hint changes no result.
-# docs/adr/0093
+# docs/internals/clients.md#finding-the-leader
 export SCENARIO_CONTROLLERS="c1 c2 c3"
 . "$(dirname "$0")/../lib/scenario.sh"
 need strace

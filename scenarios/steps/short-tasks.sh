@@ -1,6 +1,6 @@
 #!/bin/bash
 # A guard whose short step has ended takes the next step of the same user. Nothing of the earlier step shows in the later one.
-# docs/adr/0074-a-guard-takes-the-next-short-step.md
+# docs/internals/steps.md#guards
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # srun reaches more than TreeWidth nodes through relays. If a relay dies, no input, output or fence is lost.
-# slurm.conf(5) TreeWidth; docs/adr/0027.
+# slurm.conf(5) TreeWidth; docs/internals/steps.md#wide-steps-and-mpi.
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site steps TreeWidth=2
 

@@ -1,6 +1,6 @@
 #!/bin/bash
 # ROCm SMI and AMD SMI, as Debian builds them, find the GPUs and measure their load and energy in each second while steps
-# come and go. Each runs for SAMPLE_SECONDS, and LIBRARIES chooses among them. docs/adr/0084
+# come and go. Each runs for SAMPLE_SECONDS, and LIBRARIES chooses among them. docs/internals/nodes.md#gpu-libraries
 # It takes a minute.
 # shellcheck source-path=SCRIPTDIR/..
 . "$(dirname "$0")/../lib/amd.sh"

@@ -1,6 +1,7 @@
 #!/bin/bash
 # Use is not known if the orders of the GPUs differ, and the doctor says so. AutoDetect finds GPUs whose driver comes late,
-# and keeps them if the library crashes or hangs at a restart. gpu-library.c stands in for NVML. docs/adr/0084
+# and keeps them if the library crashes or hangs at a restart. gpu-library.c stands in for NVML.
+# docs/internals/nodes.md#gpu-libraries
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/gpus.sh"
 start_site plain "${GPU_SITE[@]}"

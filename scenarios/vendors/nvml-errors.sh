@@ -1,6 +1,7 @@
 #!/bin/bash
 # A library that fails, leaks or hangs ends no job, and the doctor names it. The watch begins again when the library works.
-# A node that is out of service releases its GPUs. gpu-library.c stands in for NVML. docs/adr/0084
+# A node that is out of service releases its GPUs. gpu-library.c stands in for NVML.
+# docs/internals/nodes.md#gpu-libraries
 # It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/gpus.sh"

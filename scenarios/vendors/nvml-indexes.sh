@@ -1,5 +1,6 @@
 #!/bin/bash
-# AutoDetect finds other GPUs after a restart of the daemon. A running job keeps its GPU. docs/adr/0084
+# AutoDetect finds other GPUs after a restart of the daemon. A running job keeps its GPU.
+# docs/internals/nodes.md#gpu-libraries
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/gpus.sh"
 start_site plain "${GPU_SITE[@]}"

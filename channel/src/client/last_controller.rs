@@ -1,5 +1,5 @@
 //! The controller that gave this user the last answer on this host. Commands ask it first, so that they usually need one connection and
-//! one credential, whichever controller leads (docs/adr/0093).
+//! one credential, whichever controller leads (docs/internals/clients.md#finding-the-leader).
 //!
 //! It is the target of a symbolic link in `/dev/shm`. That file system is in memory, so it cannot hang. A link is read without being
 //! opened, and is made also under `ulimit -f 0`.

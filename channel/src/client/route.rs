@@ -1,4 +1,5 @@
-//! Finds a way to the leader: directly, or through a follower that relays the connection (docs/adr/0089).
+//! Finds a way to the leader: directly, or through a follower that relays the connection
+//! (docs/internals/clients.md#relays).
 //!
 //! A link can fail in one direction, or only for large packets, and a leader can be merely busy. No time-out tells these apart. So a
 //! route is left only for one that has answered a full-sized probe, while its own probe, which had a head start, has no answer. A probe

@@ -1,4 +1,5 @@
-//! A credential that allows nothing. A host that can read it has the key of the host that made it (docs/adr/0081).
+//! A credential that allows nothing. A host that can read it has the key of the host that made it
+//! (docs/internals/nodes.md#testing-the-key).
 
 use std::sync::Arc;
 

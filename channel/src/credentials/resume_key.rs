@@ -1,4 +1,5 @@
-//! The key with which a node daemon resumes its session at another leader, without munge (docs/adr/0047).
+//! The key with which a node daemon resumes its session at another leader, without munge
+//! (docs/internals/nodes.md#sessions).
 
 use ring::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};
 

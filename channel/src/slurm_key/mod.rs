@@ -1,4 +1,4 @@
-//! `auth/slurm`: credentials from a key that all hosts share (docs/adr/0064).
+//! `auth/slurm`: credentials from a key that all hosts share (docs/internals/security.md#without-munge).
 //!
 //! ```text
 //! command ── local socket ──► a daemon of its host, which has the key, and learns the uid from the kernel

@@ -11,7 +11,7 @@ use rustls::{NamedGroup, ServerConfig};
 
 use super::error::TlsError;
 
-/// Returns the algorithms of ring, which needs only a C compiler (docs/adr/0008).
+/// Returns the algorithms of ring, which needs only a C compiler (docs/internals/security.md#tls).
 #[allow(deprecated, reason = "rustls advises against ring only because it has no post-quantum key exchange")]
 pub fn crypto_provider() -> Arc<CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())

@@ -1,4 +1,5 @@
-//! The clusters of the site: the one of this host's slurm.conf, and those of `clusters.conf` (ADR 75).
+//! The clusters of the site: the one of this host's slurm.conf, and those of `clusters.conf`
+//! (docs/internals/clients.md#several-clusters).
 
 use std::sync::Arc;
 

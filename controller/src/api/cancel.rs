@@ -1,4 +1,5 @@
-//! Requests of `scancel`. The leader checks their conditions before it proposes them (ADR 77).
+//! Requests of `scancel`. The leader checks their conditions before it proposes them
+//! (docs/internals/clients.md#conditions-of-a-change).
 
 use muster_dialect::errno;
 use muster_model::cluster::conditions_of;

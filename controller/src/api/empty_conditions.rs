@@ -1,4 +1,5 @@
-//! Refuses a change that names no record, whichever program has sent it (ADR 77).
+//! Refuses a change that names no record, whichever program has sent it
+//! (docs/internals/clients.md#conditions-of-a-change).
 //!
 //! Apply would take some of these for "all", and answer "done" to the others.
 

@@ -1,4 +1,5 @@
-//! The site's submit filters: `job_submit.lua` and the built-in plug-ins of `JobSubmitPlugins` (docs/adr/0055).
+//! The site's submit filters: `job_submit.lua` and the built-in plug-ins of `JobSubmitPlugins`
+//! (docs/internals/extensions.md#submit-filters).
 //!
 //! The leader runs them before it proposes a command, and the log holds their result. They never run in apply.
 

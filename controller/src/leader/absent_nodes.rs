@@ -1,4 +1,5 @@
-//! The awake nodes on which no job may start, because this leader has no session with them (docs/adr/0091).
+//! The awake nodes on which no job may start, because this leader has no session with them
+//! (docs/internals/failures.md#what-the-leader-cannot-hear).
 
 use std::collections::BTreeSet;
 use std::time::Duration;

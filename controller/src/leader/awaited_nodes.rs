@@ -1,4 +1,5 @@
-//! The nodes whose reports the leader waits for, before it ends a job at its limit or charges it (docs/adr/0097).
+//! The nodes whose reports the leader waits for, before it ends a job at its limit or charges it
+//! (docs/internals/failures.md#silence-is-no-result).
 //!
 //! A job may have ended or died while its node had no leader. Until the node has said so, the job would be charged, and
 //! could be taken for one that has exceeded its limit.

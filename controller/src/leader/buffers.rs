@@ -1,4 +1,5 @@
-//! Buffers: gives jobs their burst buffers, and calls the function of each phase at least once (docs/adr/0058).
+//! Buffers: gives jobs their burst buffers, and calls the function of each phase at least once
+//! (docs/internals/extensions.md#burst-buffers).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

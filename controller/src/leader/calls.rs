@@ -1,5 +1,5 @@
 //! Calls: runs `PrologSlurmctld`, `EpilogSlurmctld`, and the programs of triggers and of power saving, at least once each
-//! (docs/adr/0031).
+//! (docs/internals/extensions.md#programs-of-the-leader).
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

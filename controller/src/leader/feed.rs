@@ -1,4 +1,5 @@
-//! Feed: delivers the record of each run that is over, at least once (docs/adr/0057).
+//! Feed: delivers the record of each run that is over, at least once
+//! (docs/internals/extensions.md#the-completion-feed).
 //!
 //! Each new record is tried at once. Those that failed take turns, with a pause after each failure. So a record that the
 //! receiver always refuses does not block the others.

@@ -1,4 +1,4 @@
-//! Has the agents of one level called by the controller that the operation names (docs/adr/0090).
+//! Has the agents of one level called by the controller that the operation names (docs/internals/failures.md#fencing).
 
 use std::time::Duration;
 

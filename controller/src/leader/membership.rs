@@ -2,7 +2,7 @@
 //!
 //! An admitted replica first follows. It gets a vote when its log is nearly complete and the configuration names it. A replica is retired
 //! if a newer one of the same name has replaced it (its store was emptied), or by `muster replica remove`. Retired replicas are removed.
-//! Deleting a `SlurmctldHost` line removes no replica (docs/adr/0005).
+//! Deleting a `SlurmctldHost` line removes no replica (docs/internals/log.md#membership).
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,5 @@
-//! Loses a silent node before `SlurmdTimeout`, if all of its jobs have asked for a quick restart (docs/adr/0070).
+//! Loses a silent node before `SlurmdTimeout`, if all of its jobs have asked for a quick restart
+//! (docs/internals/failures.md#restarting-jobs).
 //!
 //! Missing heartbeats alone prove little: the daemon may be restarting, or this leader may have stood still. So other nodes
 //! try to connect to the node first. If its host accepts or refuses a connection, it lives, and `SlurmdTimeout` applies.

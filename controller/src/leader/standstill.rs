@@ -1,4 +1,5 @@
-//! Stops `SlurmdTimeout` while many nodes are silent and the leader hears none (docs/adr/0091).
+//! Stops `SlurmdTimeout` while many nodes are silent and the leader hears none
+//! (docs/internals/failures.md#what-the-leader-cannot-hear).
 //!
 //! The fault is then more likely the leader's own, and the jobs could run nowhere else. That is not so for a node whose
 //! jobs sleeping nodes or new cloud nodes could take, so its timeout goes on.

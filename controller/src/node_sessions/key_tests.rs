@@ -1,4 +1,4 @@
-//! Which nodes can read the leader's credentials (docs/adr/0081).
+//! Which nodes can read the leader's credentials (docs/internals/nodes.md#testing-the-key).
 //!
 //! A node that refuses a sample shows only that two hosts differ. All nodes test the same samples, so their majority
 //! tells whether this node is wrong, or the leader.

@@ -1,4 +1,5 @@
-//! A node that the state knows as it is opens a session without munge and without a log entry (docs/adr/0047).
+//! A node that the state knows as it is opens a session without munge and without a log entry
+//! (docs/internals/nodes.md#sessions).
 
 use std::sync::Arc;
 

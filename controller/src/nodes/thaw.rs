@@ -1,4 +1,5 @@
-//! Asks the log whether the attempts that a node has frozen are still the current ones (docs/adr/0083).
+//! Asks the log whether the attempts that a node has frozen are still the current ones
+//! (docs/internals/failures.md#frozen-jobs).
 
 use muster_model::cluster::Outcome;
 use muster_proto::durable::{ThawAttempt, command};

@@ -1,4 +1,4 @@
-//! Purges of the history, and their archives (docs/adr/0046).
+//! Purges of the history, and their archives (docs/internals/accounting.md#purges).
 //!
 //! ```text
 //! keys or user ─► plan: sweeps over ranges of keys ─► part: rows read from the leader's disk ─► archive ─► EditHistory

@@ -1,4 +1,4 @@
-//! The leader's side of a fence call that another controller makes (docs/adr/0090).
+//! The leader's side of a fence call that another controller makes (docs/internals/failures.md#fencing).
 
 use bytes::Bytes;
 use muster_proto::wire::{CallFenceAgents, FenceResult, MonotonicTime};

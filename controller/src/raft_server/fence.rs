@@ -1,4 +1,5 @@
-//! Calls fence agents for the leader, if the committed state names this controller (docs/adr/0090).
+//! Calls fence agents for the leader, if the committed state names this controller
+//! (docs/internals/failures.md#fencing).
 //!
 //! A request may be arbitrarily old when it is read. So it counts only while its call is current, and its deadline is a
 //! time on this process's own monotonic clock.

@@ -1,4 +1,5 @@
-//! Relays: a follower passes the connection of a host that cannot reach the leader on to it (docs/adr/0089).
+//! Relays: a follower passes the connection of a host that cannot reach the leader on to it
+//! (docs/internals/clients.md#relays).
 //!
 //! ```text
 //! host ── client port ──► follower (entry) ── Raft port ──► leader (end) ──► the services of the client port

@@ -1,4 +1,4 @@
-//! The REST API of slurmrestd, on every controller ([ADR 52]).
+//! The REST API of slurmrestd, on every controller (docs/internals/clients.md#rest-and-the-web-ui).
 //!
 //! ```text
 //! HTTP ─► server: token, body ─► operation ─► call ─┬─► api, in this process ─┬─► answer: JSON or YAML, in pieces
@@ -7,8 +7,6 @@
 //!
 //! An operation only translates. It sends the requests that the commands send, with the caller's token, so rights, limits and
 //! the audit are theirs. This folder must never have a rule about jobs or rights.
-//!
-//! [ADR 52]: ../../../docs/adr/0052-rest-is-a-client-of-the-api.md
 
 mod answer;
 mod body;

@@ -1,6 +1,4 @@
-//! `/muster/v1/session`: the login of the web page ([ADR 53]).
-//!
-//! [ADR 53]: ../../../docs/adr/0053-the-page-fails-over-by-itself.md
+//! `/muster/v1/session`: the login of the web page (docs/internals/clients.md#rest-and-the-web-ui).
 
 use axum::http::header;
 use muster_fields::Problem;

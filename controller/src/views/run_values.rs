@@ -1,4 +1,5 @@
-//! All that the display of a job and of its steps takes from the configuration (docs/adr/0096).
+//! All that the display of a job and of its steps takes from the configuration
+//! (docs/internals/accounting.md#what-a-run-stores).
 //!
 //! Each value comes from the job's row. A job that waits has none, and neither has a row of older stored data or of an
 //! import: these follow the present configuration.

@@ -1,4 +1,4 @@
-//! Reads the answer to `ListHistory` page by page (docs/adr/0094).
+//! Reads the answer to `ListHistory` page by page (docs/internals/accounting.md#reading-the-history).
 //!
 //! The queue comes first and the history after it, so a run that ends meanwhile is in at least one of them. This module
 //! passes each run on once. What it keeps for that grows with the queue, and not with all runs.

@@ -1,6 +1,7 @@
 //! `INCR_ONLY`: the highest fair share that an association had since any point in time.
 //!
-//! A job finds its value by the time of its submission, so no job is written when fair share changes (ADR 23).
+//! A job finds its value by the time of its submission, so no job is written when fair share changes
+//! (docs/internals/policy.md#limits-and-priorities).
 
 use muster_proto::durable::SharePeak;
 

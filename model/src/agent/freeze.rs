@@ -1,5 +1,5 @@
 //! Keeps the node's work at the end of its lease: supervisors freeze their steps, and a leader decides later
-//! (docs/adr/0083).
+//! (docs/internals/failures.md#frozen-jobs).
 //!
 //! ```text
 //! lease ends ─► frozen ─► heartbeats list the attempts ─► the next renewal ─┬─► confirmed: thawed

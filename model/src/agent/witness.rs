@@ -1,4 +1,5 @@
-//! Witnesses: nodes that have no leader extend each other's leases (`ProofOfDeath=witness`, docs/adr/0041).
+//! Witnesses: nodes that have no leader extend each other's leases (`ProofOfDeath=witness`,
+//! docs/internals/failures.md#witnesses).
 //!
 //! ```text
 //! no renewal for a quarter of the lease ─► ask at t ─► a majority has no leader either ─► lease until t + LeaseSec

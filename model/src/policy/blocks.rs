@@ -1,4 +1,5 @@
-//! How a job lies in a block topology (docs/adr/0062). Starts, planned starts and apply all count with a [`Tally`].
+//! How a job lies in a block topology (docs/internals/policy.md#blocks). Starts, planned starts and apply all count
+//! with a [`Tally`].
 //!
 //! The job lies within one *group*, and takes its nodes from the *cells* of that group. Both are blocks of some size.
 //!

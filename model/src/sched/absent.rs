@@ -1,4 +1,5 @@
-//! No job starts on an awake node that has no session with the leader (docs/adr/0091).
+//! No job starts on an awake node that has no session with the leader
+//! (docs/internals/failures.md#what-the-leader-cannot-hear).
 //!
 //! Such a node is planned like any other, and its placements are left out of the plan afterwards. So a job keeps its place,
 //! and preempts nothing, if its nodes return a moment later than others.

@@ -1,5 +1,5 @@
-//! A job that starts again on the nodes of its last attempt (docs/adr/0070). It is planned before its attempt is over, so it
-//! need not be in the queue.
+//! A job that starts again on the nodes of its last attempt (docs/internals/failures.md#restarting-jobs). It is planned
+//! before its attempt is over, so it need not be in the queue.
 
 use std::sync::Arc;
 

@@ -1,4 +1,5 @@
-//! A relay: attaches to other nodes for one srun, and carries all these streams over one connection (docs/adr/0027).
+//! A relay: attaches to other nodes for one srun, and carries all these streams over one connection
+//! (docs/internals/steps.md#wide-steps-and-mpi).
 //!
 //! It keeps nothing that could be lost, and lends no rights: each lane begins with the user's own credential for its
 //! node. A lane with any problem is closed, and srun then connects to that node itself.

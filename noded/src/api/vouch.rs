@@ -1,4 +1,5 @@
-//! This node as a witness: it vouches for another node while it has no leader itself (docs/adr/0041).
+//! This node as a witness: it vouches for another node while it has no leader itself
+//! (docs/internals/failures.md#witnesses).
 
 use muster_channel::tls::Role;
 use muster_channel::{Peer, seal};

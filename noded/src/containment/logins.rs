@@ -1,4 +1,5 @@
-//! The processes of logins that an extern step has adopted (docs/adr/0037). They are no descendants of its supervisor.
+//! The processes of logins that an extern step has adopted (docs/internals/steps.md#logins-and-private-directories).
+//! They are no descendants of its supervisor.
 //!
 //! The step's cgroups hold all of them. Without cgroups they are found below the adopted process, which misses those
 //! that have left this tree, for example by a double fork.

@@ -1,5 +1,5 @@
 //! `muster-noded pam`: for pam_exec(8). Users may log in only where they have a job, and the login ends with that job
-//! (docs/adr/0037). Every error denies the login.
+//! (docs/internals/steps.md#logins-and-private-directories). Every error denies the login.
 //!
 //! May wait: it runs in a process of its own.
 

@@ -6,7 +6,7 @@
 //! search, gpu_loads, gpu_meters, gpu_probe, gpu_watch ─► library_process ─► library_server ─► nvml, nvml_faults, rsmi
 //! ```
 //!
-//! The daemon never loads a vendor's library (docs/adr/0084).
+//! The daemon never loads a vendor's library (docs/internals/nodes.md#gpu-libraries).
 //!
 //! May wait: it runs before the session begins, in a lane, or in the child process.
 

@@ -1,4 +1,5 @@
-//! The mount namespace of a job, with its own `/tmp` and `/dev/shm` (docs/adr/0059).
+//! The mount namespace of a job, with its own `/tmp` and `/dev/shm`
+//! (docs/internals/steps.md#logins-and-private-directories).
 //!
 //! No process holds it, and no daemon remembers it: all is in the files of [`JobDirectory`].
 //! Root never uses a path that leads through a directory of the user.

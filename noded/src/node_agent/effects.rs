@@ -5,7 +5,8 @@
 //! before they are acted upon. A power cut needs no more: it ends all processes with the kernel, and the next boot id proves that.
 //!
 //! The spool can hang, so no call here waits for it. What is decided during a write goes into the next batch. Only a renewal of
-//! the lease overtakes the batches, unless one of them changes the lease (docs/adr/0069).
+//! the lease overtakes the batches, unless one of them changes the lease
+//! (docs/internals/steps.md#the-journal-and-the-spool).
 
 use std::collections::BTreeSet;
 use std::io;

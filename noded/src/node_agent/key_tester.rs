@@ -1,5 +1,5 @@
 //! Tests whether this node has the leader's key. The answer to a heartbeat brings a sample, and the next heartbeat has
-//! the result. Only the leader can tell which of the two hosts is wrong (docs/adr/0081).
+//! the result. Only the leader can tell which of the two hosts is wrong (docs/internals/nodes.md#testing-the-key).
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
 //! When a session changes its route to the leader: it takes a relay if the leader answers there and not here, and it returns to the
-//! direct path as soon as that works (docs/adr/0089).
+//! direct path as soon as that works (docs/internals/clients.md#relays).
 
 use std::future::pending;
 use std::sync::{Arc, Mutex, MutexGuard};

@@ -1,4 +1,4 @@
-//! Asks this node's witnesses to vouch for it, while no leader renews its lease (docs/adr/0041).
+//! Asks this node's witnesses to vouch for it, while no leader renews its lease (docs/internals/failures.md#witnesses).
 
 use std::sync::Arc;
 use std::time::Duration;

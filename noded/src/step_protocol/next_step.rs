@@ -1,4 +1,5 @@
-//! The socket on which the node daemon gives another step to a guard whose step has ended (ADR 74).
+//! The socket on which the node daemon gives another step to a guard whose step has ended
+//! (docs/internals/steps.md#guards).
 //!
 //! ```text
 //! guard ── the bytes of its command line, a u32 ──► node daemon      "I am idle"

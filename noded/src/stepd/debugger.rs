@@ -1,4 +1,5 @@
-//! For a debugger of srun, each task stops before the first instruction of its program (docs/adr/0071).
+//! For a debugger of srun, each task stops before the first instruction of its program
+//! (docs/internals/steps.md#slurms-names).
 //!
 //! The task asks to be traced just before exec, so the kernel stops it after exec. The supervisor then lets go of it
 //! with SIGSTOP, and the debugger can attach.

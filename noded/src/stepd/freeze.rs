@@ -1,4 +1,5 @@
-//! Freezes the step at the end of the node's lease, and thaws it when the node daemon allows that (docs/adr/0083).
+//! Freezes the step at the end of the node's lease, and thaws it when the node daemon allows that
+//! (docs/internals/failures.md#frozen-jobs).
 //!
 //! Its job may run elsewhere by then. So a frozen step never executes again without that permission: every other way out
 //! is SIGKILL. If the freeze is not certain, the step is killed as on a node without a freezer.

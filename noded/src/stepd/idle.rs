@@ -1,5 +1,5 @@
 //! A guard between two short steps. It takes the name, the command line and the standard streams of the next one, so that it
-//! looks like a guard that was started for that step (ADR 74).
+//! looks like a guard that was started for that step (docs/internals/steps.md#guards).
 
 use std::ffi::{CStr, OsStr};
 use std::fs::File;

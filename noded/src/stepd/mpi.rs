@@ -1,4 +1,5 @@
-//! Starts and ends the MPI server of the step on this node. It is a child with the user's rights (docs/adr/0028).
+//! Starts and ends the MPI server of the step on this node. It is a child with the user's rights
+//! (docs/internals/steps.md#wide-steps-and-mpi).
 
 use std::io;
 use std::os::fd::OwnedFd;

@@ -1,4 +1,5 @@
-//! Guards whose short step has just ended. Each waits for a moment, and saves the next step the start of a program (ADR 74).
+//! Guards whose short step has just ended. Each waits for a moment, and saves the next step the start of a program
+//! (docs/internals/steps.md#guards).
 
 use std::os::fd::{AsFd, BorrowedFd};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

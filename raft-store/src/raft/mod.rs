@@ -1,4 +1,20 @@
 //! The adapter to openraft: its log storage, state machine, network and runtime, on the types of this crate.
+//!
+//! Muster depends on the following behaviour of openraft. Check each point when you update the library.
+//!
+//! - It counts an answer only for the earliest append that ends at the same entry. Muster passes each answer on
+//!   unchanged, so a late answer confirms no read of a replaced leader (P7).
+//! - It ignores its lease if a request for a vote names the voter's present vote. Muster repeats a refused request
+//!   with that vote (`replica/peer_requests.rs`).
+//! - It starts no election while `enable_elect` is off. Muster starts all elections itself (`replica/election.rs`).
+//! - It cancels no request, even after its leadership has ended. Muster gives each request a timeout (`network.rs`),
+//!   and ignores late answers to an earlier leadership (`acknowledgements.rs`).
+//! - It handles no message while it truncates the log, or waits for room in a queue. Muster answers heartbeats itself
+//!   meanwhile (`replica/append.rs`).
+//! - It reads entries ahead of the state machine without counting their bytes, and uses `entries_stream` for nothing
+//!   else. Muster gives it empty commands there, and reads each command when it is applied (`read_ahead.rs`).
+//! - It adds or removes one voter with one entry, after the leader has committed an entry of its own. Muster also
+//!   completes a change in two steps, of which a store may hold the first (`replica/members.rs`).
 
 mod acknowledgements;
 mod applier;

@@ -1,6 +1,6 @@
 //! Raft's timer: the heartbeats of a leader, and the elections of the others ([`super::ballot`] has the rules).
 //!
-//! openraft's own timers are off, because their time-outs are fixed at the start (docs/adr/0044).
+//! openraft's own timers are off, because their time-outs are fixed at the start (docs/internals/log.md#elections).
 
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, MutexGuard, PoisonError};

@@ -1,5 +1,5 @@
 //! Purges the log after each flush of the rows. The leader delays that while a copy of the state, its catch-up or a
-//! slow follower makes progress, within a quarter of the free space (docs/adr/0095).
+//! slow follower makes progress, within a quarter of the free space (docs/internals/log.md#copies-of-the-state).
 //!
 //! openraft would purge the entries that the receiver of a snapshot needs next, so its own purge is off.
 

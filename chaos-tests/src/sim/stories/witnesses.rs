@@ -1,4 +1,5 @@
-//! Nodes that have no leader extend each other's leases, and the leader waits for them (docs/adr/0041).
+//! Nodes that have no leader extend each other's leases, and the leader waits for them
+//! (docs/internals/failures.md#witnesses).
 
 use super::{PLAIN, Story, What, fault};
 use crate::sim::states::{FROZEN, LEASES_OVER, PROVEN_BY_TIME};

@@ -1,4 +1,5 @@
-//! `--mpi`: the choice of the type, and srun's part in the exchange between the nodes (docs/adr/0028).
+//! `--mpi`: the choice of the type, and srun's part in the exchange between the nodes
+//! (docs/internals/steps.md#wide-steps-and-mpi).
 
 use std::collections::BTreeSet;
 use std::io;

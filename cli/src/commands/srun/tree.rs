@@ -1,4 +1,4 @@
-//! Reaches the nodes of a wide step through some of them (docs/adr/0027).
+//! Reaches the nodes of a wide step through some of them (docs/internals/steps.md#wide-steps-and-mpi).
 //!
 //! ```text
 //! Link ── lane ──┐                         ┌── n1

@@ -1,4 +1,4 @@
-//! Puts this host's configuration files in force when they have changed (docs/adr/0085).
+//! Puts this host's configuration files in force when they have changed (docs/internals/extensions.md#changed-files).
 //!
 //! ```text
 //! at the start ─► changed files ─► the rule of edits.rs ─┐

@@ -1,4 +1,4 @@
-//! Calls `burst_buffer.lua` (docs/adr/0058). The state of the buffers is in `model`.
+//! Calls `burst_buffer.lua` (docs/internals/extensions.md#burst-buffers). The state of the buffers is in `model`.
 
 mod job_files;
 mod pools;

@@ -1,4 +1,5 @@
-//! Current and past jobs, as `sacct` lists them: the records of the queue, and then the history on disk (docs/adr/0094).
+//! Current and past jobs, as `sacct` lists them: the records of the queue, and then the history on disk
+//! (docs/internals/accounting.md#reading-the-history).
 //!
 //! The answer comes in pages, and nothing is kept between them. No module here may keep what grows with the period of a
 //! question, except `whole`, which counts it.

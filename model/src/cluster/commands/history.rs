@@ -1,4 +1,4 @@
-//! `EditHistory`: deletes rows of the history, and puts archived ones back (docs/adr/0046).
+//! `EditHistory`: deletes rows of the history, and puts archived ones back (docs/internals/accounting.md#purges).
 //!
 //! The digest has the history as a sum. So no row may be deleted twice, and none written twice.
 

@@ -1,4 +1,4 @@
-//! After a restore, the wait for the reports of the nodes ends (docs/adr/0039).
+//! After a restore, the wait for the reports of the nodes ends (docs/internals/recovery.md#restores).
 
 use muster_dialect::hostlist;
 use muster_proto::durable::EndCause;

@@ -1,4 +1,5 @@
-//! When jobs begin to gain age: `MaxJobsAccrue`, `GrpJobsAccrue` and the like (ADR 23).
+//! When jobs begin to gain age: `MaxJobsAccrue`, `GrpJobsAccrue` and the like
+//! (docs/internals/policy.md#limits-and-priorities).
 //!
 //! A job that becomes eligible gains age at once if its limits leave room beside all jobs that wait for the same. Else
 //! `AdvanceUsage` gives it a place that has become free, in order. Each task of an array takes a place.

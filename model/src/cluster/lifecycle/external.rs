@@ -1,4 +1,5 @@
-//! The nodes of an external job change their phase without a node daemon (docs/adr/0065).
+//! The nodes of an external job change their phase without a node daemon
+//! (docs/internals/extensions.md#external-jobs-and-pods).
 
 use muster_proto::durable::{AttemptNode, NodePhase};
 

@@ -1,4 +1,4 @@
-//! How a node changes its features for a job (docs/adr/0061).
+//! How a node changes its features for a job (docs/internals/nodes.md#features-that-change).
 //!
 //! ```text
 //! QUERY ──report──► SETTLED ──a job lacks one──► ACTIVATE ──report──► REBOOT ──new boot──► VERIFY

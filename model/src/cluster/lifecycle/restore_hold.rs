@@ -1,5 +1,5 @@
 //! A restored state lacks the newest cancellations and holds. So its jobs wait for a person before they start or restart
-//! (docs/adr/0092).
+//! (docs/internals/recovery.md#restores).
 //!
 //! This is an administrator's ordinary hold. Its description tells it from other holds, and any later hold or release
 //! replaces that.

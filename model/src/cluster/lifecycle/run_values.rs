@@ -1,4 +1,5 @@
-//! Stores in a job's row what listings take from the configuration, so that the past does not change (docs/adr/0096).
+//! Stores in a job's row what listings take from the configuration, so that the past does not change
+//! (docs/internals/accounting.md#what-a-run-stores).
 //!
 //! The values go into the history with the row, and a requeue clears them.
 

@@ -1,4 +1,4 @@
-//! When a run has ended whose nodes were silent (docs/adr/0097).
+//! When a run has ended whose nodes were silent (docs/internals/failures.md#silence-is-no-result).
 //!
 //! The cluster may learn of such an end hours later, because `SlurmdTimeout` stands still while all nodes are silent. The
 //! run is not charged for that wait: it ends when the timeout would have ended it, or at its time limit if that is earlier.

@@ -1,4 +1,5 @@
-//! The burst buffer of a job is part of its record, and follows each change of it (docs/adr/0058).
+//! The burst buffer of a job is part of its record, and follows each change of it
+//! (docs/internals/extensions.md#burst-buffers).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The backlog of the completion feed (docs/adr/0057). Memory has only its counts.
+//! The backlog of the completion feed (docs/internals/extensions.md#the-completion-feed). Memory has only its counts.
 
 use muster_proto::durable::{FeedCounts, JobRow, JobSpec};
 use prost::Message;

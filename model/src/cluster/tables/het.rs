@@ -1,5 +1,5 @@
-//! The components of a heterogeneous job are records with consecutive SLUIDs and job ids (ADR 30). They are created and
-//! purged together, so they need no index.
+//! The components of a heterogeneous job are records with consecutive SLUIDs and job ids
+//! (docs/internals/policy.md#heterogeneous-jobs). They are created and purged together, so they need no index.
 
 use std::ops::Range;
 use std::sync::Arc;

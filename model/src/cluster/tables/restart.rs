@@ -1,4 +1,4 @@
-//! What follows from a job's record about its restart after a fault (docs/adr/0070).
+//! What follows from a job's record about its restart after a fault (docs/internals/failures.md#restarting-jobs).
 //!
 //! The nodes that are kept for a job are not stored. They are those of its newest attempt, which stays in the record until
 //! the next one begins.

@@ -1,4 +1,5 @@
-//! What listings show of a run, as far as it comes from the configuration (docs/adr/0096).
+//! What listings show of a run, as far as it comes from the configuration
+//! (docs/internals/accounting.md#what-a-run-stores).
 //!
 //! Apply stores the results of these functions in the job's row. A listing calls the same functions for a row that has none.
 

@@ -1,4 +1,4 @@
-//! Which witnesses a node gets, and which of them the leader needs for proof (docs/adr/0041).
+//! Which witnesses a node gets, and which of them the leader needs for proof (docs/internals/failures.md#witnesses).
 
 use muster_proto::durable::{AdvancePower, BeginGeneration, RegisterNode, UpdateNode, WitnessSet, command::Body};
 

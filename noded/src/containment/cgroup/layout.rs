@@ -1,4 +1,5 @@
-//! The names of the groups. They are those of Slurm, because exporters of job metrics look for them (docs/adr/0071).
+//! The names of the groups. They are those of Slurm, because exporters of job metrics look for them
+//! (docs/internals/steps.md#slurms-names).
 
 use std::path::Path;
 

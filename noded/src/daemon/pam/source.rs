@@ -1,4 +1,5 @@
-//! Finds the job from which an ssh connection comes. It asks no other host, so a login never waits for one (docs/adr/0037).
+//! Finds the job from which an ssh connection comes. It asks no other host, so a login never waits for one
+//! (docs/internals/steps.md#logins-and-private-directories).
 //!
 //! May wait: it runs in a process of its own.
 

@@ -1,4 +1,4 @@
-//! The X11 display of a job on this node. The supervisor of the extern step has it (docs/adr/0060).
+//! The X11 display of a job on this node. The supervisor of the extern step has it (docs/internals/steps.md#x11).
 //!
 //! ```text
 //! X client ─► listener (checks the job's cookie) ─► queue ─► forward ◄─ node daemon ◄─ srun, salloc ─► X server

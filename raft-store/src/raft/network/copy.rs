@@ -1,4 +1,5 @@
-//! Sends a copy of the state to a peer. Only the time without progress is limited (docs/adr/0095).
+//! Sends a copy of the state to a peer. Only the time without progress is limited
+//! (docs/internals/log.md#copies-of-the-state).
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! One change in several clusters (ADR 75).
+//! One change in several clusters (docs/internals/clients.md#several-clusters).
 //!
 //! ```text
 //! all answer? ─► each plans its part ─► one text, one question ─► each commits its part

@@ -1,4 +1,5 @@
-//! After a restore or a forced recovery, the state learns from the nodes what runs (docs/adr/0039).
+//! After a restore or a forced recovery, the state learns from the nodes what runs
+//! (docs/internals/recovery.md#restores).
 //!
 //! ```text
 //! BeginGeneration ─► all nodes unreported ─► AdoptAttempts of each node ─► the last one, or EndAdoption

@@ -16,7 +16,8 @@
 //! node gets no work while a call may be in progress. An acknowledgement never frees resources: only a device
 //! that reports that it is off does.
 //!
-//! In a round, one controller after the other tries all levels, beginning with the leader (docs/adr/0090).
+//! In a round, one controller after the other tries all levels, beginning with the leader
+//! (docs/internals/failures.md#fencing).
 
 use muster_dialect::errno;
 use muster_proto::durable::{

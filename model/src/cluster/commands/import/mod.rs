@@ -1,4 +1,5 @@
-//! `Import`: the history, the usage and the next job id of another site (docs/adr/0038).
+//! `Import`: the history, the usage and the next job id of another site
+//! (docs/internals/accounting.md#moving-from-slurm).
 
 mod command;
 mod reports;

@@ -1,4 +1,5 @@
-//! What an external job may request. Another system runs its work (docs/adr/0065).
+//! What an external job may request. Another system runs its work
+//! (docs/internals/extensions.md#external-jobs-and-pods).
 
 use muster_dialect::errno;
 use muster_proto::durable::{JobKind, JobSpec, Origin};

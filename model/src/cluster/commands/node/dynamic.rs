@@ -1,7 +1,8 @@
-//! `CreateNodes`, `DeleteNodes`, and the registration of a new name: nodes that are in no file (docs/adr/0054).
+//! `CreateNodes`, `DeleteNodes`, and the registration of a new name: nodes that are in no file
+//! (docs/internals/nodes.md#dynamic-nodes).
 //!
 //! A replica that starts later reads the files with the lines of these nodes, and must get the same configuration.
-//! Below the facility level, each change reads them too. From then on it edits the parsed configuration (docs/adr/0063).
+//! A change only edits the parsed configuration, so tests compare its result with that of reading the files.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

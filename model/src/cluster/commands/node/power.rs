@@ -1,4 +1,5 @@
-//! `AdvancePower`, and the requests of operators: nodes are suspended and resumed (docs/adr/0036).
+//! `AdvancePower`, and the requests of operators: nodes are suspended and resumed
+//! (docs/internals/nodes.md#power-saving).
 //!
 //! ```text
 //! ON ──SuspendProgram──► POWERING_DOWN ──SuspendTimeout──► POWERED_DOWN ──ResumeProgram──► POWERING_UP ──registers──► ON

@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | `certain` | (time is no proof) | |
 //! | `lease` | the longest lease that the node may keep, and a margin | the node has ended its work by then |
-//! | `witness` | the same, during which most of its witnesses have vouched for no node | the same (docs/adr/0041) |
+//! | `witness` | the same, during which most of its witnesses have vouched for no node | the same |
 //! | `timeout` | `SlurmdTimeout` | it is not: this is Slurm's way, and unsafe |
 //!
 //! Unlike after a fence, the node may return with the same boot. It gets a new epoch, so that older orders have no

@@ -1,5 +1,5 @@
-//! The witnesses of each node (`ProofOfDeath=witness`, docs/adr/0041): other nodes that extend its lease while no
-//! leader can.
+//! The witnesses of each node (`ProofOfDeath=witness`, docs/internals/failures.md#witnesses): other nodes that extend
+//! its lease while no leader can.
 //!
 //! The row of a node has every set that the node may be asking, because the leader needs a majority of each for proof.
 //! A registration adds a set before the node learns of it. A set leaves the row when the node reports a newer one.

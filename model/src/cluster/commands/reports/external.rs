@@ -1,4 +1,5 @@
-//! No node daemon reports on an external job, so apply starts and releases it (docs/adr/0065).
+//! No node daemon reports on an external job, so apply starts and releases it
+//! (docs/internals/extensions.md#external-jobs-and-pods).
 
 use muster_proto::durable::{Attempt, ControllerProlog, NodePhase};
 

@@ -1,4 +1,5 @@
-//! `ThawAttempt`: confirms that an attempt which a node has frozen is still the current one (docs/adr/0083).
+//! `ThawAttempt`: confirms that an attempt which a node has frozen is still the current one
+//! (docs/internals/failures.md#frozen-jobs).
 //!
 //! A lease proves the death only of a node that was lost before. So if this node's part is not lost, no proof is under
 //! way, and the next one needs a whole new lease of silence.

@@ -1,4 +1,4 @@
-//! `SetTimeBack`: corrects cluster time after wrong clocks (docs/adr/0048).
+//! `SetTimeBack`: corrects cluster time after wrong clocks (docs/internals/recovery.md#cluster-time).
 //!
 //! A time that the cluster has recorded and that lies in the future afterwards moves back by as much. So running jobs
 //! keep their elapsed time. Times that users have named stay.

@@ -1,4 +1,4 @@
-//! The one decision that every action on suspicion has to pass (P12, docs/adr/0082).
+//! The one decision that every action on suspicion has to pass (P12, docs/internals/failures.md#acting-on-suspicion).
 //!
 //! ```text
 //! a rule finds evidence ──► Suspicion ──► decide ──┬─► the action is taken ─┬─► muster status, the doctor, the audit

@@ -1,4 +1,4 @@
-//! Jobs that recover from faults by themselves (docs/adr/0070).
+//! Jobs that recover from faults by themselves (docs/internals/failures.md#restarting-jobs).
 //!
 //! ```text
 //! fault of a node ──► the attempt gets an Interruption ──► its work ends ──► over on all nodes ──► the next attempt
