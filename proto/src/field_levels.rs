@@ -1,7 +1,7 @@
 //! The feature level that the fields of a command need.
 //!
 //! A controller drops the fields that it does not know, and would then store other rows than a newer one. So the number
-//! of a new field or enum value says which level brought it: 4000 to 4999 for level 4, and so on.
+//! of a new field or enum value says which level brought it: 15000 to 15999 for level 15, and so on.
 
 use prost::Message;
 use prost::encoding::{self, DecodeContext, WireType};
@@ -23,7 +23,7 @@ enum Nested {
 include!(concat!(env!("OUT_DIR"), "/nested_fields.rs"));
 
 impl Command {
-    /// The highest level among the fields and enum values that are set, at any depth. 0 for those of levels 1 to 3.
+    /// The highest level among the fields and enum values that are set, at any depth. 0 for numbers below 1000.
     #[must_use]
     pub fn level_of_fields(&self) -> u32 {
         let highest = highest_number(COMMAND, &self.encode_to_vec()).expect("an encoded message is valid");

@@ -10,7 +10,7 @@ use crate::commands::VERBS;
 use crate::connect::os_error;
 
 pub(super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("links", run)
-    .about("[DIR]", "create sbatch, squeue, … as links to this program, by default in its own folder")];
+    .about("[DIR]", "create sbatch, squeue, … as links to this program, by default in its own directory")];
 
 fn run(arguments: &Arguments<'_>) -> u8 {
     let folder = match arguments.operands[..] {

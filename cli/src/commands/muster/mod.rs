@@ -203,9 +203,9 @@ mod tests {
     }
 
     #[test]
-    fn released_spellings_of_version_and_help_work() {
+    fn each_spelling_of_version_and_help_works() {
         let asked = |line: &str| run(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
-        for line in ["-V", "--version", "--json version", "help me", "pki", "pki help"] {
+        for line in ["-V", "--version", "version", "help me", "pki", "pki help"] {
             assert_eq!(asked(line), 0, "{line}");
         }
         assert_eq!(asked("--json"), 1);

@@ -30,7 +30,7 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("CompleteWait SchedulerParameters=bf_topopt_iterations,reduce_completing_frag TopologyParam=TopoMaxSizeUnroll", Harmless("it only tunes how Slurm searches for a job's nodes")),
     ("SchedulerParameters=salloc_wait_nodes,sbatch_wait_nodes PrologFlags=DeferBatch,NoHold", Harmless("a job always starts when all its nodes are ready")),
     ("SchedulerParameters=max_submit_line_size", Harmless("a long line is cut, and its job runs")),
-    ("GroupUpdateForce", Harmless("the leader looks up the groups at a submit, and again every `GroupUpdateTime`")),
+    ("GroupUpdateForce", Harmless("the leader looks up the groups at a submission, and again every `GroupUpdateTime`")),
     ("SlurmctldParameters=reconfig_on_restart", Harmless("nodes always have the active configuration")),
     ("ArchiveSuspend PurgeSuspendAfter", Harmless("these records are purged with their job")),
     ("DependencyParameters=disable_remote_singleton FederationParameters FederationParameters=fed_display", Harmless("there are no federations")),

@@ -15,7 +15,7 @@ pub(super) struct UnusedGpus {
     busy: u64,
     allocated: u64,
     has_several_nodes: bool,
-    /// A record from before level 12 names no idle node, and does not tell `--gres` from `--gpus-per-node`.
+    /// An older stored record names no idle node, and does not tell `--gres` from `--gpus-per-node`.
     is_old: bool,
 }
 

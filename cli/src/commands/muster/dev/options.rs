@@ -8,7 +8,7 @@ use super::{restart, settings};
 pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("dev", super::run)
     .about("", "run a private cluster on this machine until Ctrl-C")
     .options(&[
-        valued("dir", "DIR", "keep configuration, state and logs in this new or empty folder, or open it again"),
+        valued("dir", "DIR", "keep configuration, state and logs in this new or empty directory, or open it again"),
         valued("controllers", "N", "the number of controllers: 1, 3 or 5 (default: 1)"),
         valued("nodes", "N", "the number of nodes: 1 to 64 (default: 2). Each claims 8 CPUs and 16000 MB"),
         valued("clusters", "N", "1 or 2 (default: 1). The second cluster is called dev2, for trying -M"),
@@ -23,7 +23,7 @@ The cluster serves the REST API and the web UI: run \"muster web\".",
     ),
     Subcommand::new("dev restart", restart::run)
         .about("NAME", "start a controller or node of that cluster again, such as c1 or n2")
-        .options(&[valued("dir", "DIR", "the folder of the cluster (default: that of SLURM_CONF)")]),
+        .options(&[valued("dir", "DIR", "the directory of the cluster (default: that of SLURM_CONF)")]),
 ];
 
 /// Each node is a process with a port of its own.

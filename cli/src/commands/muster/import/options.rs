@@ -13,14 +13,14 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("impor
     .about("", "take over accounts, usage and job history of a Slurm site")
     .options(&[
         valued("via", "PREFIX", "put this before Slurm's commands, for example \"ssh root@old\""),
-        valued("bin", "DIR", "the folder that has Slurm's commands, on the host where they run"),
+        valued("bin", "DIR", "the directory that has Slurm's commands, on the host where they run"),
         valued(
             "cluster",
             "NAME",
             "the cluster to read, if slurmdbd has several (default: that of the host where the commands run)",
         ),
-        valued("export", "DIR", "write what the commands print into a new folder. This needs no Muster cluster"),
-        valued("from", "DIR", "import from a folder that --export has written"),
+        valued("export", "DIR", "write what the commands print into a new directory. This needs no Muster cluster"),
+        valued("from", "DIR", "import from a directory that --export has written"),
         valued(
             "since",
             "TIME",
@@ -28,7 +28,7 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[Subcommand::new("impor
         ),
         valued("accept", "NAMES", "go on although these limits and restrictions are lost. The import prints their names"),
         flag("delete", "delete accounts, associations and QOS that Slurm does not have"),
-        flag("last", "end the move: also take crontabs, triggers and remote licenses, and save waiting jobs in a new folder here"),
+        flag("last", "end the move: also take crontabs, triggers and remote licenses, and save waiting jobs in a new directory here"),
         flag("dry-run", "change nothing, and print the summary"),
     ])
     .details(

@@ -15,7 +15,7 @@ pub(in super::super) const SUBCOMMANDS: &[Subcommand] = &[
             valued("controllers", "N", "the number of controllers: 1 or 3 (default: 1)"),
             valued("own-mem", "SIZE", "memory for COMMAND and the controller (default: 1G, at most half of their node's)"),
             valued("sacct", "FILE", "write the table of the inner jobs to this file (default: muster-JOB.STEP.sacct)"),
-            valued("tmp", "DIR", "a folder that each node has on a disk of its own (default: /tmp)"),
+            valued("tmp", "DIR", "a directory that each node has on a disk of its own (default: /tmp)"),
             valued("job", "ID", "start no cluster, and run COMMAND against the one in this job, for example from a login host"),
         ])
         .runs_command()

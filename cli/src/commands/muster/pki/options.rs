@@ -10,8 +10,11 @@ use super::super::help_of;
 use super::error::PkiError;
 use super::run;
 
-const DIR: Opt =
-    valued("dir", "DIR", "the folder of the certificates (default: that of ca_cert_file, else pki beside slurm.conf)");
+const DIR: Opt = valued(
+    "dir",
+    "DIR",
+    "the directory of the certificates (default: that of ca_cert_file, else pki beside slurm.conf)",
+);
 const DAYS: Opt =
     valued("days", "N", "how long new certificates are valid (default: 10 years for the CA, 1 year for others)");
 const WITHIN: Opt = valued("within", "DAYS", "renew certificates that expire within this many days (default: 30)");
