@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::conf::{self, Config, Source, Statements, directory_of};
+use muster_dialect::{raw, text};
 use muster_proto::durable::{ConfigFiles, ConfigRow};
 use sha2::{Digest, Sha256};
 
@@ -74,10 +75,29 @@ impl Record {
             if digest_in(in_force, own, &path).as_ref() == Some(&digest) {
                 self.returned.remove(&path);
                 self.bases.insert(path, digest);
+            } else if self.has_replaced_base_in_latin_1(own, &path, in_force, history) {
+                self.bases.insert(path, digest);
             }
         }
         let edits = self.edits(own, in_force);
         self.returned.extend(edits.paths.iter().filter(|path| edits.version_with(path, history).is_some()).cloned());
+    }
+
+    /// A stored record may be of a text whose comments were read as Latin-1. The same bytes are no edit.
+    fn has_replaced_base_in_latin_1(
+        &self,
+        own: &ConfigFiles,
+        path: &str,
+        in_force: &ConfigFiles,
+        history: &[ConfigRow],
+    ) -> bool {
+        let (Some(base), Some(own_text)) = (self.bases.get(path), text_of(own, path)) else { return false };
+        // A base that is in force must stay, because the next edit builds on it.
+        if !text::has_bad_byte(own_text) || digest_in(in_force, own, path).as_ref() == Some(base) {
+            return false;
+        }
+        let mut stored = history.iter().filter_map(|row| text_in(row.files.as_ref()?, own, path));
+        stored.any(|stored| digest_of(stored) == *base && is_same_up_to_bad_bytes(stored, own_text))
     }
 
     pub(super) fn mark_outdated(&mut self, path: &str) {
@@ -192,8 +212,21 @@ fn digest_in(version: &ConfigFiles, own: &ConfigFiles, path: &str) -> Option<Str
     text_in(version, own, path).map(digest_of)
 }
 
+/// Only a comment can have a byte that is no text, so the rest of its line does not count.
+fn is_same_up_to_bad_bytes(stored: &str, own: &str) -> bool {
+    let is_same = |(stored, own): (&str, &str)| match own.split_once(char::REPLACEMENT_CHARACTER) {
+        Some((before, _)) => stored.starts_with(before),
+        None => stored == own,
+    };
+    stored.lines().count() == own.lines().count() && stored.lines().zip(own.lines()).all(is_same)
+}
+
 /// Lines with only a comment do not count, because templates put dates there.
+///
+/// DURABLE: in stored records, a script has no byte order mark, and each byte that is not UTF-8 counts as Latin-1.
 fn digest_of(text: &str) -> String {
+    let as_latin_1 = |letter| if raw::is_byte(letter) { char::from(u32::from(letter) as u8) } else { letter };
+    let text: String = text.trim_prefix('\u{feff}').chars().map(as_latin_1).collect();
     let mut digest = Sha256::new();
     for line in text.lines().map(str::trim_end) {
         if !line.is_empty() && !line.trim_start().starts_with('#') {
@@ -249,6 +282,25 @@ mod tests {
     fn only_the_changed_file_of_a_host_is_taken() {
         let stub = |setting| files("/b", setting, "NodeName=n1", "# To do.");
         assert_eq!(restart(&[with("/a", "")], &[stub(""), stub("KillWait=1")]), Ok((with("/b", "KillWait=1"), None)));
+    }
+
+    #[test]
+    fn a_script_has_the_digest_of_its_stored_record() {
+        let script = conf::text_of_file("job_submit.lua", b"\xef\xbb\xbfx = 'b\xe4r'");
+        assert_eq!(digest_of(&script), digest_of("x = 'bär'"));
+    }
+
+    #[test]
+    fn a_comment_that_was_recorded_as_latin_1_is_no_edit_but_a_setting_beside_it_is() {
+        let (first, in_force) = (with("/b", "KillWait=1 # geändert"), with("/b", "KillWait=2 # geändert"));
+        let history = [ConfigRow { version: 1, files: Some(first.clone()), ..ConfigRow::default() }];
+        let edits = |setting| {
+            let (mut record, own) = (Record::of(&first), with("/b", setting));
+            record.follow(&own, &in_force, &history);
+            record.edits(&own, &in_force).paths
+        };
+        assert_eq!(edits("KillWait=1 # ge\u{fffd}ndert"), [""; 0]);
+        assert_eq!(edits("KillWait=3 # ge\u{fffd}ndert"), [path()]);
     }
 
     #[test]
