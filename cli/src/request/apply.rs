@@ -117,7 +117,9 @@ fn hosts_of(path: &str) -> Result<String, OptionError> {
 
 fn buffer_file(path: &str) -> Result<String, OptionError> {
     const INVALID: &str = "Invalid --bbf specification";
-    match muster_channel::read_text_file(path, muster_dialect::text::nowhere) {
+    // A directive has its name directly behind the `#`.
+    let is_in_comment = |before: &str| before.trim_start().starts_with("# ");
+    match muster_channel::read_text_file(path, is_in_comment) {
         Ok(text) => Ok(text),
         Err(why) if why.kind() == std::io::ErrorKind::InvalidData => {
             Err(OptionError::Refused(format!("{path}: {why}\n{INVALID}")))

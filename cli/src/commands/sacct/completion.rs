@@ -57,7 +57,8 @@ fn list(path: &str, query: &HistoryQuery, printer: &FieldPrinter) -> io::Result<
 }
 
 fn row(line: &str, query: &HistoryQuery, printer: &FieldPrinter) -> Option<String> {
-    let line = CompletionLine::parse(line)?;
+    // The file keeps the bytes of names, so it is not decoded as a text.
+    let line = CompletionLine::parse(line.trim_prefix('\u{feff}'))?;
     let (runs, column) = (&query.runs, |name: &str| line.column(name, &printer.zone));
     let is_listed = (runs.jobs.is_empty() || runs.jobs.iter().any(|id| column("JobID").parse() == Ok(id.job)))
         && (runs.partitions.is_empty() || runs.partitions.iter().any(|name| *name == column("Partition")));

@@ -75,5 +75,5 @@ fn letter() -> Option<u8> {
 }
 
 fn text(bytes: Vec<u8>) -> String {
-    String::from_utf8_lossy(&bytes).into_owned()
+    muster_dialect::text::decode_unchecked(&bytes).into_owned()
 }

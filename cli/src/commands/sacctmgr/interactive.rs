@@ -2,8 +2,11 @@
 
 use std::io::{IsTerminal, stdin};
 
+use muster_dialect::text::{NOT_TEXT, has_bad_byte};
+
 use super::input;
 use super::session::Session;
+use super::stop::Stop;
 use super::verb;
 use crate::connect::to_stdout;
 use crate::request::split_line;
@@ -35,6 +38,7 @@ pub(super) fn run(mut session: Session) -> u8 {
             Some("associations") if words.len() == 1 => session.associations = true,
             Some(word) if word.starts_with('#') => {}
             None => {}
+            Some(_) if has_bad_byte(&line) => code = Stop::error(format!(" The line {NOT_TEXT}")).report(),
             Some(_) => code = code.max(verb::run(&session, &words)),
         }
         last = words;
