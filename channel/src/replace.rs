@@ -41,7 +41,10 @@ pub fn replace_file(path: &Path, content: impl AsRef<[u8]>, mode: u32, owner: Op
 pub fn draft_of(path: &Path) -> io::Result<NamedTempFile> {
     // The error of `tempfile_in` would name the draft, which means nothing to the reader.
     let create = |draft: &Path| OpenOptions::new().write(true).create_new(true).mode(0o600).open(draft);
-    tempfile::Builder::new().prefix(".muster-").suffix(".part").make_in(folder_of(path), create)
+    // If the process is killed, the name says what the draft was for.
+    let prefix = path.with_added_extension("draft-");
+    let prefix = prefix.file_name().unwrap_or_default();
+    tempfile::Builder::new().prefix(prefix).suffix(".part").make_in(folder_of(path), create)
 }
 
 /// Syncs the draft, renames it to `path` in the same folder, and syncs that folder.
@@ -56,7 +59,11 @@ pub fn put_in_place(draft: NamedTempFile, path: &Path) -> io::Result<()> {
     draft.into_temp_path().persist(path)?;
     match File::open(folder_of(path)).and_then(|folder| folder.sync_all()) {
         // Some file systems cannot sync a folder, and a user may not be allowed to read it.
-        Err(why) if matches!(why.kind(), ErrorKind::InvalidInput | ErrorKind::PermissionDenied) => Ok(()),
+        Err(why)
+            if [ErrorKind::InvalidInput, ErrorKind::Unsupported, ErrorKind::PermissionDenied].contains(&why.kind()) =>
+        {
+            Ok(())
+        }
         synced => synced,
     }
 }
