@@ -19,7 +19,8 @@ pub struct NotText {
 }
 
 /// The message, after its subject.
-pub const NOT_TEXT: &str = "has a byte that is not UTF-8, or U+FFFD in its place: correct it, and save the file as UTF-8";
+pub const NOT_TEXT: &str =
+    "has a byte that is not UTF-8, or U+FFFD in its place: correct it, and save the file as UTF-8";
 
 /// The text of a file, without its byte order mark. Line ends of CR alone become LF.
 ///

@@ -30,8 +30,7 @@ impl Call<'_> {
         self.require_admin_host()?;
         self.require_current_leader().await?;
         let files = request.files.take().filter(|files| !files.files.is_empty());
-        let files =
-            files.ok_or_else(|| refused("the request has no files: upgrade this host's commands".to_owned()))?;
+        let files = files.ok_or_else(|| refused("the request has no files".to_owned()))?;
         let notes = check(&files, self.controller)?;
         if !request.force
             && let (Some(new), Some(known)) = (config::parse(&files).config, self.member.config())

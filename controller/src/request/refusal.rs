@@ -63,8 +63,8 @@ impl Refusal {
         Self::Redirect(NotLeader::default())
     }
 
-    /// This controller cannot authenticate the caller. Another one may be able to.
-    fn unable(why: String) -> Self {
+    /// This controller cannot serve the caller now. The client tries the others, and then this one again.
+    pub(crate) fn unable(why: String) -> Self {
         Self::Redirect(NotLeader { why, ..NotLeader::default() })
     }
 
