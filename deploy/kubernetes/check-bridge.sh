@@ -42,7 +42,7 @@ start_muster() {
 
 # The bridge has only the rights of its manifest.
 prepare_bridge() {
-  kubectl apply -f "$ROOT/bridge/rbac.yaml"
+  kubectl apply -f "$ROOT/crates/bridge/rbac.yaml"
   cp "$KUBECONFIG" etc/bridge
   kubectl --kubeconfig etc/bridge config set-credentials admin --token "$(kubectl -n kube-system create token muster-bridge)"
   expect no "$(kubectl --kubeconfig etc/bridge auth can-i get secrets || true)"
@@ -54,7 +54,7 @@ prepare_bridge() {
 
 # start_bridge [NAME]
 start_bridge() {
-  KUBECONFIG=etc/bridge start "${1:-bridge}" "$ROOT/bridge/target/debug/muster-bridge" --token-file etc/token \
+  KUBECONFIG=etc/bridge start "${1:-bridge}" "$ROOT/crates/bridge/target/debug/muster-bridge" --token-file etc/token \
     --ca-file etc/pki/ca_cert.pem --url=https://127.0.0.{1,2,3}:6830
 }
 

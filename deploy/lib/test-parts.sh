@@ -115,7 +115,7 @@ part_endurance() {
   local first=${MUSTER_FIRST_SEED:-$SRANDOM} seed failed=0
   # Only one of the two sites has fencing, and only one has cgroups.
   for seed in "$first" $((first ^ 5)); do
-    endurance/endurance.py storm --seed "$seed" --seconds 600
+    chaos-tests/endurance/endurance.py storm --seed "$seed" --seconds 600
     case $? in
       0) ;;
       77) echo "not tried: endurance: it needs root, ip, nft and munged" && return ;;

@@ -57,7 +57,7 @@ fill_trees() {
   put_library "$programs/libpmi.so" libpmi2.so.0
   put_library "$programs/libnss_slurm.so" libnss_slurm.so.2
   # Several other packages have headers of these names.
-  put muster-libs usr/include/muster "$ROOT"/{drmaa,pmi}/include/*.h
+  put muster-libs usr/include/muster "$ROOT"/crates/{drmaa,pmi}/include/*.h
   put_notices muster muster-cli
   put_notices muster-controller muster-controller muster-migrate
   put_notices muster-node muster-noded

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "../../drmaa/include/drmaa.h"
+#include "../../crates/drmaa/include/drmaa.h"
 #define MUST(function, ...) if (function(__VA_ARGS__, why, sizeof why)) puts(why), exit(1)
 int main(int count, char **words) {
   char why[1024], id[64];

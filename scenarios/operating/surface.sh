@@ -55,11 +55,11 @@ daemon_options muster-controller controller/src/daemon/flags.rs
 daemon_options muster-noded noded/src/daemon/flags.rs
 daemon_options "muster-noded pam" noded/src/daemon/pam.rs
 daemon_options "muster-noded sackd" noded/src/daemon/sackd.rs
-in_source '"\K(muster_[a-z_]+|Muster[A-Z]\w+)' dialect/src/conf | fact configuration
+in_source '"\K(muster_[a-z_]+|Muster[A-Z]\w+)' crates/dialect/src/conf | fact configuration
 # The one word of Muster's own that lacks the prefix.
-in_source 'BF_SHORTEST_FIRST: word\("\w+", "\K\w+' dialect/src/conf/parameters | fact configuration
-in_source '^ *key\("\K\w+' dialect/src/conf/fence_keys.rs | fact "configuration fence.conf"
-in_source '"\KMUSTER_[A-Z_]+(?="(?! \d))' {channel,cli,controller,noded}/src dialect/src/step_marker.rs | grep -vx MUSTER_RENEW | fact variable
+in_source 'BF_SHORTEST_FIRST: word\("\w+", "\K\w+' crates/dialect/src/conf/parameters | fact configuration
+in_source '^ *key\("\K\w+' crates/dialect/src/conf/fence_keys.rs | fact "configuration fence.conf"
+in_source '"\KMUSTER_[A-Z_]+(?="(?! \d))' {crates/channel,cli,controller,noded}/src crates/dialect/src/step_marker.rs | grep -vx MUSTER_RENEW | fact variable
 in_source '"\KMUSTER_[A-Z_]+' controller/src/request/kind.rs | fact request
 in_source 'operation!\(\K\w+ "[^"]+' controller/src/rest | tr -d '"' | grep -F / | fact operation
 # Some metrics are on the pages only with TLS, with other controllers, or after some time.

@@ -6,7 +6,7 @@
 need cc gdb
 start_site plain
 cp "$BUILT"/lib{pmi,drmaa}.so "$BIN" || exit 1
-ln -s "$SCENARIOS/../pmi/include" slurm
+ln -s "$SCENARIOS/../crates/pmi/include" slurm
 for name in mpi-pmi1 mpi-pmi2 drmaa; do
   must cc -o $name "$SCENARIOS/steps/$name.c" -I. -L"$BIN" -Wl,-rpath,"$BIN",--as-needed -lpmi -ldrmaa
 done

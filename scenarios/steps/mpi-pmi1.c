@@ -1,6 +1,6 @@
 /* Each rank publishes a value by PMI-1, and prints RANK/SIZE, the value of the next rank, and the ranks of its node. */
 #include <stdio.h>
-#include "../../pmi/include/pmi.h"
+#include "../../crates/pmi/include/pmi.h"
 int main(void) {
   int spawned, size, rank, clique;
   char key[64], value[1024], job[256];

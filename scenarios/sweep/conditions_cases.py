@@ -142,7 +142,7 @@ def table(path: str, pattern: str) -> list[str]:
 
 
 def options_of(command: str) -> list[str]:
-    return table(f"dialect/src/options/tables/{command}.rs", r'Opt::\w+\((?:\'.\', )?"([\w-]+)"')
+    return table(f"crates/dialect/src/options/tables/{command}.rs", r'Opt::\w+\((?:\'.\', )?"([\w-]+)"')
 
 
 def require_rows(what: str, names: Iterable[str], known: Iterable[str]) -> None:
@@ -245,7 +245,7 @@ def strigger() -> Iterator[Case]:
 
 
 def scrontab() -> Iterator[Case]:
-    require_rows("scrontab", table("dialect/src/options/tables/scrontab.rs", r"Opt::\w+\(.(\w+)"), "elru")
+    require_rows("scrontab", table("crates/dialect/src/options/tables/scrontab.rs", r"Opt::\w+\(.(\w+)"), "elru")
     for blank in map(quote, BLANKS):
         for words in ("-r -u {}", "-r -u {} -u root", "-u {} /dev/null", "{}", "-r {}"):
             yield Case("scrontab " + words.format(blank))

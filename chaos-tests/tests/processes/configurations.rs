@@ -7,7 +7,7 @@ use crate::places::free_ports;
 use crate::site::{Site, eventually, own_user};
 
 /// A real file from the literature. A generated file without comments of its author.
-const OLD: &str = include_str!("../../../dialect/src/conf/tests/slurm-2012.conf");
+const OLD: &str = include_str!("../../../crates/dialect/src/conf/tests/slurm-2012.conf");
 const MODERN: &str = include_str!("modern.conf");
 /// The name of the machine in that file.
 const OLD_HOST: &str = "mtj-VirtualBox";

@@ -1,6 +1,6 @@
 //! A controller that answers every request with the same records.
 
-#[path = "../../../channel/tests/connections/service.rs"]
+#[path = "../../../crates/channel/tests/connections/service.rs"]
 mod service;
 
 use std::sync::{Arc, Mutex};

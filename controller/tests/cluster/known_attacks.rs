@@ -1,5 +1,5 @@
 //! One test for each kind of vulnerability that Slurm has had since 2022, if the controller's checks prevent it. Others
-//! are tested elsewhere: credentials in `channel/tests/connections/credentials.rs`, listening commands in
+//! are tested elsewhere: credentials in `crates/channel/tests/connections/credentials.rs`, listening commands in
 //! `xtask/src/verify/purity.rs`, files in `noded`.
 
 use muster_proto::durable::{JobKind, JobSpec, StepSpec};

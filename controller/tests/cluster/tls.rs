@@ -1,6 +1,6 @@
 //! Controllers with TLS: required certificates, and their renewal at run time.
 
-#[path = "../../../channel/tests/connections/tls/authority.rs"]
+#[path = "../../../crates/channel/tests/connections/tls/authority.rs"]
 pub(crate) mod authority;
 
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! The MPI server of one step on one node: the process through which the tasks of an MPI program find each other.
 //!
 //! ```text
-//! tasks ── PMI-1, PMI-2 (pmi/) ──┐
+//! tasks ── PMI-1, PMI-2 (crates/pmi/) ──┐
 //!                                ├── server ── pipes ── supervisor ── … ── srun, which joins the parts of all nodes
 //! tasks ── libpmix (pmix/) ──────┘
 //! ```

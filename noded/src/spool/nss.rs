@@ -27,7 +27,7 @@ use super::paths;
 use crate::host::reading::unless_gone;
 use crate::step_protocol::messages::Launch;
 
-/// `nss/` and `scontrol getent` read it.
+/// `crates/nss/` and `scontrol getent` read it.
 const DIRECTORY: &str = "/run/nss_slurm";
 
 /// Writes the entries into the directory of the step. A user who does not fit into a line of passwd(5) gets none.

@@ -132,8 +132,12 @@ impl Tree {
 }
 
 /// The folder of a package in the workspace.
-pub(super) fn folder_of(package: &str) -> &str {
-    if package == "muster-random-logs" { "fuzz/logs" } else { package.trim_start_matches("muster-") }
+pub(super) fn folder_of(package: &str) -> String {
+    match package.trim_start_matches("muster-") {
+        "random-logs" => "chaos-tests/fuzz/logs".to_owned(),
+        name @ ("chaos-tests" | "cli" | "controller" | "model" | "noded" | "raft-store") => name.to_owned(),
+        name => format!("crates/{name}"),
+    }
 }
 
 /// Reads one line of cargo's output.

@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 
 use super::files;
 
-const SOURCE: &str = "fields/src/own/doctor/advice.rs";
+const SOURCE: &str = "crates/fields/src/own/doctor/advice.rs";
 
 /// One line for each advice that is not the last argument of a call of `advised`.
 pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {

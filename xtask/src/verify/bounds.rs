@@ -10,11 +10,11 @@ use super::files;
 const FOLDERS: &[(&str, &str)] = &[
     ("model/src", "The replicated state: every controller applies it"),
     ("controller/src", "Controllers"),
-    ("channel/src", "Connections and credentials"),
+    ("crates/channel/src", "Connections and credentials"),
     ("raft-store/src", "The log and the disk"),
     ("noded/src", "Nodes"),
-    ("proto/src", "Stored bytes"),
-    ("dialect/src", "Slurm's languages"),
+    ("crates/proto/src", "Stored bytes"),
+    ("crates/dialect/src", "Slurm's languages"),
 ];
 
 /// One line for each limit without a comment.

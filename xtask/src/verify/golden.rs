@@ -13,10 +13,10 @@ const FOLDERS: [&str; 8] = [
     "model/src",
     "noded/src",
     "controller/src",
-    "channel/src",
+    "crates/channel/src",
     "cli/src",
-    "fields/src",
-    "dialect/src",
+    "crates/fields/src",
+    "crates/dialect/src",
 ];
 const DERIVED: &str = "prost::Message)]";
 /// Wire types of protobuf's encoding.

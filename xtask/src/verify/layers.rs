@@ -36,13 +36,13 @@ const LAYERS: &[(&str, &str)] = &[
          ← meters, supervisors ← api, session ← node_agent, stepd ← daemon",
     ),
     (
-        "channel/src",
+        "crates/channel/src",
         "tasks ← connections, descriptors, early_signals, files, groups, names, outside, replace, symlinks, systemd, \
          time_zone, x11 ← credentials, log, peers ← home, network ← last_start, platform, server, slurm_key \
          ← client, tls ← joining",
     ),
     (
-        "fields/src",
+        "crates/fields/src",
         "early_end, interruption, key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion",
     ),
     ("cli/src", "connect ← listing, request ← commands"),

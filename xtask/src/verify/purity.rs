@@ -1,4 +1,4 @@
-//! `model/`, `dialect/` and `fields/` must be pure: no code in them does I/O or uses random numbers.
+//! `model/`, `crates/dialect/` and `crates/fields/` must be pure: no code in them does I/O or uses random numbers.
 //! `cli/` must not listen on a port, and prints only through `connect/stdio.rs`.
 //!
 //! `model/clippy.toml` forbids the same, with reasons. This check does not need clippy, and finds more.
@@ -55,8 +55,8 @@ pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
     let mut found = Vec::new();
     let pure = [
         ("model/src", [BANNED, BANNED_IN_MODEL].concat()),
-        ("dialect/src", BANNED.to_vec()),
-        ("fields/src", BANNED.to_vec()),
+        ("crates/dialect/src", BANNED.to_vec()),
+        ("crates/fields/src", BANNED.to_vec()),
     ];
     for (folder, banned) in pure.into_iter().chain([("cli/src", BANNED_IN_COMMANDS.to_vec())]) {
         for path in files(&root.join(folder), "rs")? {

@@ -2,7 +2,7 @@
 //!
 //! Compares names, not types: a field counts as read if any field with that name is read. So it misses unread fields
 //! with common names such as `name`, but everything that it reports is unread. The compiler can find all of them: with
-//! `.field_attribute(".", "#[deprecated]")` in `proto/build.rs`, `cargo check` warns about every use of a field.
+//! `.field_attribute(".", "#[deprecated]")` in `crates/proto/build.rs`, `cargo check` warns about every use of a field.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -13,8 +13,16 @@ use super::files;
 use super::modules::Modules;
 use super::tokens::{Token, is_name, product_tokens};
 
-const READERS: [&str; 8] =
-    ["proto/src", "channel/src", "model/src", "raft-store/src", "controller/src", "noded/src", "fields/src", "cli/src"];
+const READERS: [&str; 8] = [
+    "crates/proto/src",
+    "crates/channel/src",
+    "model/src",
+    "raft-store/src",
+    "controller/src",
+    "noded/src",
+    "crates/fields/src",
+    "cli/src",
+];
 
 /// Only the programs of the previous release read these fields.
 const READ_BY_PREVIOUS_RELEASE: [&str; 2] = ["ConfigText.reads_topology_yaml", "Knock.knows_refused"];
@@ -28,7 +36,7 @@ pub(super) fn breaches(root: &Path) -> Result<Vec<String>> {
         }
     }
     let mut contracts = Vec::new();
-    for file in files(&root.join("proto"), "proto")? {
+    for file in files(&root.join("crates/proto"), "proto")? {
         contracts.push(std::fs::read_to_string(file)?);
     }
     let mut unread = unread(&contracts, &reads);

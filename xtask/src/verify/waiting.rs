@@ -22,7 +22,7 @@ use super::files;
 use super::purity::is_test;
 use super::tokens::{Token, is_name, item_length, product_tokens};
 
-const FOLDERS: [&str; 3] = ["channel/src", "controller/src", "noded/src"];
+const FOLDERS: [&str; 3] = ["crates/channel/src", "controller/src", "noded/src"];
 const MODULE_MARK: &str = "//! May wait: ";
 const STATEMENT_MARK: &str = "// May wait: ";
 const FUNCTION_MARK: &str = "/// Blocks: ";

@@ -1,4 +1,4 @@
-//! The OpenAPI 3.0 document of all versions. It follows from the rows of the operations and the schemas of `fields/`, and
+//! The OpenAPI 3.0 document of all versions. It follows from the rows of the operations and the schemas of `crates/fields/`, and
 //! must never have a list of operations or fields of its own.
 
 mod document;

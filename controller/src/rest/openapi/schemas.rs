@@ -1,4 +1,4 @@
-//! The schemas of bodies and answers: slurmrestd's from `fields/`, and those below `/muster` from their types.
+//! The schemas of bodies and answers: slurmrestd's from `crates/fields/`, and those below `/muster` from their types.
 
 use muster_fields::json::{self, Version, schema_reference};
 use schemars::Schema;

@@ -11,15 +11,15 @@
 //!
 //! | what | how much | for one holder | where |
 //! |---|---|---|---|
-//! | connections | 3/4 of the open files, 100,000 at most; 1/4 of them reserved | a share | `channel/src/connections/connection.rs` |
-//! | unauthenticated connections | all that are free, 16,384 at most | the address with the most loses its oldest | `channel/src/connections/unproven.rs` |
-//! | time until a request is complete, and authenticated | 10 s, 45 s | | `channel/src/connections/connection.rs` |
-//! | time without a request, for users' connections | 10 min | | `channel/src/connections/connection.rs` |
-//! | TLS handshakes | 1,024, of 3 s for each half | a share of the address | `channel/src/tls/listen.rs` |
-//! | requests in progress, from first header to last byte | 65,536; 1/4 reserved | a share; 4 on an unauthenticated connection | `channel/src/connections/connection.rs` |
-//! | requests on one connection; headers of one | 1,024; 8 KiB | | `channel/src/server/serve.rs` |
-//! | partly received messages | 256 MiB; 1/4 reserved | a share | `channel/src/server/partial_message_limit.rs` |
-//! | one message to a controller | 4 MiB | | `channel/src/lib.rs` |
+//! | connections | 3/4 of the open files, 100,000 at most; 1/4 of them reserved | a share | `crates/channel/src/connections/connection.rs` |
+//! | unauthenticated connections | all that are free, 16,384 at most | the address with the most loses its oldest | `crates/channel/src/connections/unproven.rs` |
+//! | time until a request is complete, and authenticated | 10 s, 45 s | | `crates/channel/src/connections/connection.rs` |
+//! | time without a request, for users' connections | 10 min | | `crates/channel/src/connections/connection.rs` |
+//! | TLS handshakes | 1,024, of 3 s for each half | a share of the address | `crates/channel/src/tls/listen.rs` |
+//! | requests in progress, from first header to last byte | 65,536; 1/4 reserved | a share; 4 on an unauthenticated connection | `crates/channel/src/connections/connection.rs` |
+//! | requests on one connection; headers of one | 1,024; 8 KiB | | `crates/channel/src/server/serve.rs` |
+//! | partly received messages | 256 MiB; 1/4 reserved | a share | `crates/channel/src/server/partial_message_limit.rs` |
+//! | one message to a controller | 4 MiB | | `crates/channel/src/lib.rs` |
 //! | requests being carried out: changes; reads | 2,048 places each, of 16 KiB; 1/8 reserved | a share | `requests.rs` |
 //! | long polls (`sbatch --wait`, `srun`) | 16,384; 1/8 reserved | a share | `requests.rs` |
 //! | watches | 4,096; 1/8 reserved | a share | `requests.rs` |

@@ -5,8 +5,8 @@ use crate::conf::{FENCE_KEYS, FenceKey, Key, Severity, Support};
 use crate::conf::{burst_buffer, energy, parameters, topology_yaml};
 use crate::conf::{cgroup, gres, job_container, keys, mpi, node_features, obsolete, oci, topology, unsupported};
 
-const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/configuration.md");
-const MARK: &str = "<!-- the rest is written by a test of dialect/ -->\n";
+const PAGE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/configuration.md");
+const MARK: &str = "<!-- the rest is written by a test of crates/dialect/ -->\n";
 
 #[test]
 fn the_page_has_each_key_and_its_effect() {

@@ -64,7 +64,7 @@ mod tests {
                 assert!(
                     effect.checksum() == checksum,
                     "entry {} of seed {} gives other rows than in the release, so a change lacks its row of Feature. \
-                     fuzz/logs/run shows the rows.\n{}\n{outcome:?}",
+                     chaos-tests/fuzz/logs/run shows the rows.\n{}\n{outcome:?}",
                     replica.applied_index,
                     log.seed,
                     schema::text("Batch", entry),

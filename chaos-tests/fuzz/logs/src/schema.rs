@@ -10,8 +10,9 @@ use prost::Message;
 use protox::prost_reflect::{DescriptorPool, DynamicMessage, FieldDescriptor, MessageDescriptor, Value};
 
 static MESSAGES: LazyLock<DescriptorPool> = LazyLock::new(|| {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../proto");
-    let files = protox::compile(["durable/row.proto", "durable/record.proto"], [folder]).expect("proto/ compiles");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../crates/proto");
+    let files =
+        protox::compile(["durable/row.proto", "durable/record.proto"], [folder]).expect("crates/proto/ compiles");
     DescriptorPool::from_file_descriptor_set(files).expect("the imports are included")
 });
 

@@ -1,6 +1,6 @@
 //! Applies the log on its standard input, and writes the digest and the rows after each entry.
 //!
-//! `fuzz/logs/run` compiles this file within each release, so it uses only what all releases have.
+//! `chaos-tests/fuzz/logs/run` compiles this file within each release, so it uses only what all releases have.
 
 use std::io::{Read, Write};
 

@@ -35,7 +35,7 @@ mod tests {
     use super::*;
     use crate::own::{NO_LEADER, links, node_findings, outage};
 
-    const RULES: &str = include_str!("../../../deploy/monitoring/alerts.yml");
+    const RULES: &str = include_str!("../../../../deploy/monitoring/alerts.yml");
 
     /// The rule in one line.
     fn rule(name: &str) -> String {

@@ -1,5 +1,5 @@
 //! Finds a change of apply that lacks its feature level. A release and this checkout apply the same random logs at the
-//! level of that release, and must store the same rows after each entry. `fuzz/logs/run` builds and runs it.
+//! level of that release, and must store the same rows after each entry. `chaos-tests/fuzz/logs/run` builds and runs it.
 
 mod facts;
 mod generate;
