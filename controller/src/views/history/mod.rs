@@ -11,7 +11,6 @@ mod past_runs;
 mod past_steps;
 mod preview;
 mod rows;
-mod search;
 mod wanted;
 mod whole;
 
