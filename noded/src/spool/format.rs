@@ -75,7 +75,7 @@ pub(super) fn check(spool: &Path, journal: &Path, boot_id: &str) -> io::Result<(
         take_over(spool, &FileJournal::open(journal)?, boot_id)?;
     }
     // A full disk must not keep the daemon from starting. The next start checks the journal again.
-    if let Err(error) = muster_channel::replace_file(&marker, &format::marker(), 0o644, None) {
+    if let Err(error) = muster_channel::replace_file(&marker, format::marker(), 0o644, None) {
         tracing::warn!("cannot record the format of the spool: {error}");
     }
     Ok(())

@@ -54,8 +54,8 @@ pub fn install_trust(
     if !own.has_issuer_of(authority.certificate()) {
         sign_controller(home, &authority, &own, now_s)?;
     }
-    replace_file(&home.authority_key(), &authority.key_pem(), 0o600, None)?;
-    replace_file(&path, &authority.file().text(), 0o644, None)?;
+    replace_file(&home.authority_key(), authority.key_pem(), 0o600, None)?;
+    replace_file(&path, authority.file().text(), 0o644, None)?;
     sync_folder_of(&path)?;
     if trust.stage() == AuthorityStage::Switched && home.next_authority_keys().exists() {
         fs::remove_dir_all(home.next_authority_keys())?;
@@ -93,7 +93,7 @@ pub fn find_authority_key(home: &Home, id: KeyId) -> Result<Option<Key>, JoinErr
 pub fn store_next_key(home: &Home, key: &Key) -> Result<(), JoinError> {
     let (folder, path) = (home.next_authority_keys(), next_key(home, key.public().id()));
     make_folder(&folder)?;
-    replace_file(&path, &key.pem(), 0o600, None)?;
+    replace_file(&path, key.pem(), 0o600, None)?;
     sync_folder_of(&path)?;
     Ok(sync_folder_of(&folder)?)
 }

@@ -42,7 +42,7 @@ impl TlsMarker {
     /// Records that the daemon runs with the settings of `site`.
     pub fn record(&self, site: &TlsSite<'_>) {
         let recorded = if site.home().is_some() {
-            replace_file(&self.0, &format!("{}\n", site.cluster), 0o644, None).map(drop)
+            replace_file(&self.0, format!("{}\n", site.cluster), 0o644, None).map(drop)
         } else if site.tls_type == "tls/none" && self.is_set_for(site.cluster) {
             fs::remove_file(&self.0)
         } else {
