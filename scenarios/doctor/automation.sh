@@ -6,8 +6,8 @@ export SCENARIO_CONTROLLERS=c1
 . "$(dirname "$0")/../lib/outages.sh"
 . "$(dirname "$0")/../lib/share.sh"
 give_clocks
-write_site_files() { put_program "$BIN/epilog"; }
-start_site plain Epilog=/run/scenario/bin/epilog SlurmctldParameters=enable_expedited_requeue
+write_site_files() { put_program "$BIN/prolog"; }
+start_site plain Prolog=/run/scenario/bin/prolog SlurmctldParameters=enable_expedited_requeue
 
 must muster automation pause --why cables
 advised 'warning automation cluster: Automatic actions were paused' \
@@ -33,13 +33,16 @@ await 60 1 shown job "$JOB" Restarts
 cancel "$JOB"
 must scontrol update NodeName="$node" State=RESUME
 
-put_program "$BIN/epilog" 'exit 1'
-must as alice srun -N4 true
-advised 'warning automation .*has drained 3 nodes already' \
+put_program "$BIN/prolog" 'exit 1'
+for node in n1 n2 n3 n4; do
+  submit alice -w $node --no-requeue
+  await_state "$JOB" FAILED
+done
+advised 'warning automation .*drained 3 nodes' \
   "read the node's log, and drain the node yourself if the job is not the cause"
 node=$(findings | sed -n 's/.*cluster: \(n.\) was not drained.*/\1/p')
-await 10 "*$BIN/epilog*" cat "$DIR/log/$node.out"
-must scontrol update NodeName="$node" State=DRAIN Reason=epilog
+await 10 "*$BIN/prolog*" cat "$DIR/log/$node.out"
+must scontrol update NodeName="$node" State=DRAIN Reason=prolog
 
 kill_daemons c1
 shift_clocks +12m c1
