@@ -8,6 +8,7 @@ use muster_proto::durable::EndCause;
 use muster_raft_store::{OlderJobs, SoleVoter, StoreKind, recover, restore};
 use turmoil::Sim;
 
+use super::faults::What;
 use super::seats::look;
 use super::site::{CLIENT_PORT, REPLICA_PORT};
 use super::storm::{Storm, Undo};
@@ -42,6 +43,11 @@ impl Storm {
 
     /// Forced recovery from the store of the controller that still runs.
     pub(super) fn recover(&mut self, sim: &mut Sim<'_>, now_ms: u64) -> Vec<Undo> {
+        // The loss is left out if it finds no leader, and nobody may force a recovery beside a working majority.
+        let losses = [What::LoseOthers, What::ReinstallOthers];
+        if !losses.iter().any(|loss| self.happened.contains_key(loss.name())) {
+            return Vec::new();
+        }
         let Some((name, _)) = self.world.seats.replicas().into_iter().next() else { return Vec::new() };
         let _ = self.crash_controller(sim, now_ms, name.clone());
         let voter = sole_voter(&name, now_ms);
