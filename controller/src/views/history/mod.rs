@@ -11,6 +11,7 @@ mod past_runs;
 mod past_steps;
 mod preview;
 mod rows;
+mod search;
 mod wanted;
 mod whole;
 

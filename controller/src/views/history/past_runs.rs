@@ -11,12 +11,13 @@ use muster_proto::wire::ListHistory;
 use muster_raft_store::{FoundRows, KeyAndValue};
 
 use super::preview::Preview;
+use super::search::Search;
 use crate::purge::Disk;
 use crate::request::{Refusal, Visibility, damaged_row, decode_row};
 use crate::state::PART_RECORDS;
 
 /// The rows of the history: those on disk, or those of a test.
-pub(super) trait StoredRuns {
+pub(super) trait StoredRuns: Sync {
     /// As [`muster_raft_store::Replica::find_rows`].
     fn find(&self, range: &KeyRange, limit: usize, is_wanted: &dyn Fn(&[u8]) -> bool) -> Result<FoundRows, Refusal>;
     /// The runs with these keys, which are in ascending order.
@@ -29,6 +30,7 @@ pub(super) struct PastRuns<'a> {
     filters: BTreeSet<HistoryFilter<'a>>,
     /// What is left to read, the last range first.
     ranges: Vec<(HistoryFilter<'a>, KeyRange)>,
+    search: Search,
 }
 
 impl<'a> PastRuns<'a> {
@@ -40,7 +42,7 @@ impl<'a> PastRuns<'a> {
             ranges.extend(from_key(*filter, filter.ranges(request.start_ms, request.end_ms), key));
         }
         ranges.sort_unstable_by(|(_, one), (_, other)| other.from.cmp(&one.from));
-        Self { request, filters, ranges }
+        Self { request, filters, ranges, search: Search::default() }
     }
 
     /// The key at which the next read begins. `None`: all runs were read.
@@ -52,7 +54,8 @@ impl<'a> PastRuns<'a> {
     pub(super) fn read(&mut self, stored: &impl StoredRuns, preview: &Preview) -> Result<Vec<(Vec<u8>, Job)>, Refusal> {
         let Some((filter, range)) = self.ranges.pop() else { return Ok(Vec::new()) };
         let is_index = range.table != Table::History;
-        let found = stored.find(&range, PART_RECORDS, &|value| is_index || preview.passes(value))?;
+        let find = |range: &KeyRange| stored.find(range, PART_RECORDS, &|value| is_index || preview.passes(value));
+        let found = if is_index { find(&range)? } else { self.search.read(&range, &find)? };
         if let Some(next) = found.next {
             self.continue_at(next, filter, range);
         }
