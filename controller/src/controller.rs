@@ -6,8 +6,7 @@ use muster_channel::outside::Thing;
 use muster_channel::{Credentials, Listener, Platform, PortKind, divert_relays, handed_listener, serve_for};
 use muster_dialect::conf::Config;
 use muster_model::config::InForce;
-use muster_raft_store::{OpenError, Replica, StoreKind, peek};
-use thiserror::Error;
+use muster_raft_store::{Replica, StoreKind};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
@@ -19,37 +18,8 @@ use crate::raft_server::RaftServer;
 use crate::services::health::{HealthChecks, SiteChecks, Situation};
 use crate::services::users::Users;
 use crate::settings::{Settings, advertised_address};
+use crate::start_error::StartError;
 use crate::{config, join, leader, rest, routes, snapshots};
-
-/// Why a controller does not start.
-#[derive(Debug, Error)]
-pub enum StartError {
-    /// The configuration has errors, one on each line.
-    #[error("{0}")]
-    Config(String),
-    /// An address is in use, or does not belong to this host.
-    #[error("cannot listen on {address}: {why}")]
-    Listen {
-        /// `host:port`
-        address: String,
-        /// The error of the system.
-        why: std::io::Error,
-    },
-    /// The store belongs to another cluster, is in use, or is damaged.
-    #[error(transparent)]
-    Store(#[from] OpenError),
-    /// The cluster has continued without the replica of this store.
-    #[error("{0}")]
-    Superseded(String),
-    /// The store belongs to a replica with another name.
-    #[error("the store belongs to controller {found}, but this controller is {name}")]
-    AnotherName {
-        /// The name in the store.
-        found: String,
-        /// The name of this controller.
-        name: String,
-    },
-}
 
 /// A running controller.
 pub struct Controller {
@@ -70,7 +40,7 @@ pub struct Controller {
 
 impl Controller {
     /// Starts to serve. If the store belongs to a replica, it is opened. Otherwise the controller waits until a cluster is founded here
-    /// or admits it.
+    /// or admits it. With a store that cannot be used it runs without a vote, and tries to repair it.
     ///
     /// # Errors
     /// See [`StartError`]. After an error nothing keeps running.
@@ -89,19 +59,9 @@ impl Controller {
         let relayed = relayed.map_err(|why| StartError::Listen { address: settings.client_listen.clone(), why })?;
         let raft = settings.raft_runtime.clone().unwrap_or_else(Handle::current);
         let replica = listen_on(&raft, &platform, &settings.replica_listen).await?;
-        let store = peek(&settings.store)?;
-        let identity = store.identity;
-        if let Some(found) = identity.as_ref().filter(|found| found.name != settings.name) {
-            return Err(StartError::AnotherName { found: found.name.clone(), name: settings.name });
-        }
-        // May wait: the controller does not serve yet.
-        if let Some(why) = identity.as_ref().and_then(|found| join::is_superseded(&settings.store, found)) {
-            return Err(StartError::Superseded(why));
-        }
         let controller = ControllerContext::new(ControllerParts {
             client_address: advertised(&settings, &*client),
             replica_address: advertised(&settings, &*replica),
-            store_id: store.store_id,
             settings,
             local_config,
             platform,
@@ -110,15 +70,9 @@ impl Controller {
         });
         let Config { slurm_user, slurmd_user, .. } = &controller.local_config;
         controller.auth.administrators.learn(&*controller.users, slurm_user, slurmd_user).await;
+        let phase = join::open_store(&controller).await?;
         let health = muster_channel::spawn(check_health(&controller));
-        let joining = match identity {
-            None => muster_channel::spawn(join::ask_until_member(controller.clone())),
-            Some(identity) => {
-                let member = join::start_replica(&controller, identity).await?;
-                controller.set_member(member.clone());
-                muster_channel::spawn(join::update_address(controller.clone(), member))
-            }
-        };
+        let joining = muster_channel::spawn(join::follow_store(controller.clone(), phase));
         let stop = watch::Sender::new(false);
         let (workers, raft_server) = (Handle::current(), RaftServer::new(controller.clone()));
         let client_routes = routes::client_routes(controller.clone());
@@ -172,6 +126,11 @@ impl Controller {
     /// The cluster of this controller. `None`: it is not a member yet.
     pub fn cluster_id(&self) -> Option<[u8; 16]> {
         self.controller.member().map(|member| member.local.identity.cluster_id)
+    }
+
+    /// Why its store cannot be used, and what keeps it from a repair.
+    pub fn store_problem(&self) -> Option<String> {
+        self.controller.health.store_problem().map(|problem| problem.why)
     }
 
     /// Whether it leads, as far as it knows.

@@ -9,16 +9,17 @@ use std::sync::Arc;
 
 use muster_channel::{NoAuth, Platform, PortKind, serve_for};
 use muster_proto::durable::ConfigFiles;
-use muster_raft_store::{Identity, StoreKind};
+use muster_raft_store::{Compactions, Identity, StoreKind};
 use nix::unistd::{getegid, geteuid};
 
 use crate::context::{ControllerContext, ControllerParts, ReplicaContext};
-use crate::controller::{StartError, listen};
+use crate::controller::listen;
 use crate::services::fence_agents::NoAgents;
 use crate::services::mail::NoMail;
 use crate::services::program::Processes;
 use crate::services::users::NameService;
 use crate::settings::{Settings, Timers};
+use crate::start_error::StartError;
 use crate::{config, join, routes};
 
 /// A running copy.
@@ -42,14 +43,13 @@ impl SnapshotCopy {
             settings: settings(&host.name, &address, store, files),
             client_address: address,
             replica_address: String::new(),
-            store_id: identity.store_id,
             local_config,
             platform,
             credentials: Arc::new(NoAuth::new(geteuid().as_raw(), getegid().as_raw())),
             users: Arc::new(NameService::default()),
         });
         controller.health.state_check.set_copy();
-        let member = join::open_replica(&controller, identity).await?;
+        let member = join::open_replica(&controller, identity, Compactions::On).await?;
         controller.set_member(member.clone());
         muster_channel::spawn(serve_for(
             PortKind::Own,
@@ -91,6 +91,7 @@ fn settings(name: &str, address: &str, store: PathBuf, files: ConfigFiles) -> Se
         feature_level_max: None,
         try_start: None,
         is_inside: false,
+        had_store: false,
         fallback: None,
     }
 }

@@ -72,6 +72,8 @@ pub struct Settings {
     pub fallback: Option<Fallback>,
     /// It runs for `muster inside`.
     pub is_inside: bool,
+    /// This host has had a store. An empty directory then means that its disk is missing.
+    pub had_store: bool,
 }
 
 /// Checks that this controller could start with the files of a version. It may block. The error is for the operator.

@@ -45,6 +45,56 @@ tests:
                 c1 does not answer. "muster status" says how many more may fail.
   - interval: 1m
     input_series:
+      - {series: 'up{cluster="main",job="muster",instance="c1"}', values: 1x45}
+      - {series: 'up{cluster="main",job="muster",instance="c2"}', values: 1x45}
+      - {series: 'up{cluster="main",job="muster",instance="c3"}', values: 1x45}
+      - {series: 'muster_raft_margin{cluster="main",instance="c1"}', values: 1x5 0x40}
+      - {series: 'up{cluster="older",job="muster",instance="c1"}', values: 1x45}
+      - {series: 'up{cluster="older",job="muster",instance="c2"}', values: 1x45}
+      - {series: 'up{cluster="older",job="muster",instance="c3"}', values: 1x5 0x40}
+      - {series: 'up{cluster="single",job="muster",instance="c1"}', values: 1x45}
+      - {series: 'muster_raft_margin{cluster="single",instance="c1"}', values: 0x45}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterNoMargin, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterNoMargin
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: critical}
+            exp_annotations:
+              summary: >-
+                No further controller may fail. "muster status" says which ones are missing, and why.
+          - exp_labels: {cluster: older, severity: critical}
+            exp_annotations:
+              summary: >-
+                No further controller may fail. "muster status" says which ones are missing, and why.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_uptime_seconds{cluster="main",instance="c1"}', values: 60+60x5 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10 20 10}
+      - {series: 'muster_uptime_seconds{cluster="main",instance="c2"}', values: 60+60x35 5+60x10}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterControllerRestartsOften, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterControllerRestartsOften
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, instance: c1}
+            exp_annotations:
+              summary: >-
+                c1 keeps restarting. "muster status" or its log says why.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_raft_replica_refusals_total{cluster="main",instance="c1",replica="c2"}', values: 0x5 60+60x40}
+      - {series: 'muster_raft_replica_refusals_total{cluster="main",instance="c1",replica="c3"}', values: 0x30 1x15}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterControllersRefuseEachOther, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterControllersRefuseEachOther
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, replica: c2}
+            exp_annotations:
+              summary: >-
+                Connections to c2 are refused. "muster doctor --no-jobs" says which controller has another key, clock or certificate.
+  - interval: 1m
+    input_series:
       - {series: 'muster_health_problem{cluster="main",instance="c1",need="authentication"}', values: 0x5 1x40}
     alert_rule_test:
       - {eval_time: 5m, alertname: MusterControllerCannotServe, exp_alerts: []}
@@ -170,7 +220,32 @@ tests:
           - exp_labels: {cluster: main, severity: critical, replica: c2}
             exp_annotations:
               summary: >-
-                c2 lost data that it had stored. Replace its disk, and run "muster replica replace".
+                c2 lacks entries that it had acknowledged. "muster status" says whether it repairs itself.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_repair_age_seconds{cluster="main",instance="c1",replica="c2"}', values: _x10 0+60x35}
+      - {series: 'muster_repair_age_seconds{cluster="main",instance="c1",replica="c3"}', values: 86400+60x45}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterControllerWasRepaired, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterControllerWasRepaired
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, replica: c2}
+            exp_annotations:
+              summary: >-
+                The store of c2 was damaged or reverted, and is replaced. Check its disk. "muster audit --kind controllers" has the times.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_raft_apply_lag_entries{cluster="main",instance="c1"}', values: 0x5 5000x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterApplyFallsBehind, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterApplyFallsBehind
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning, instance: c1}
+            exp_annotations:
+              summary: >-
+                c1 applies changes more slowly than they are made. Check its disk and its load.
   - interval: 1m
     input_series:
       - {series: 'muster_disk_free_bytes{cluster="main",instance="c1"}', values: 900x5 150x40}
@@ -281,7 +356,7 @@ tests:
           - exp_labels: {cluster: main, severity: critical}
             exp_annotations:
               summary: >-
-                A fence agent has failed, so the jobs of a lost node wait. Run "muster fence list".
+                A fence agent has failed, so the jobs of a lost node may wait. "muster fence history" has its error.
   - interval: 1m
     input_series:
       - {series: 'muster_fences_held_back_total{cluster="main",instance="c1"}', values: 0x20 1x25}
@@ -414,6 +489,33 @@ tests:
               summary: >-
                 Controller c2 has failed to fence 6 of the nodes. The jobs there wait only while every controller fails. To
                 do: check the routes and firewalls between these hosts.
+  - interval: 1m
+    input_series:
+      - {series: 'muster_node_findings{cluster="main",instance="c1",kind="fence_device_fails"}', values: _x6 2x40}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterFenceDeviceFails, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterFenceDeviceFails
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: warning}
+            exp_annotations:
+              summary: >-
+                A fence device of 2 of the nodes fails, so it could not prove that its node is off. To do: read its error in
+                "muster fence list", correct the device or fence.conf, and run "muster fence NAME --dry-run".
+  - interval: 1m
+    input_series:
+      - {series: 'muster_lease_wait_seconds_max{cluster="main",instance="c1"}', values: 0+60x45}
+      - {series: 'muster_lease_seconds{cluster="main",instance="c1",end="freeze_without_witnesses"}', values: 300x45}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: MusterJobsWaitForProof, exp_alerts: []}
+      - eval_time: 40m
+        alertname: MusterJobsWaitForProof
+        exp_alerts:
+          - exp_labels: {cluster: main, severity: critical}
+            exp_annotations:
+              summary: >-
+                The lease of a lost node is over, and its jobs still wait for its witnesses. "muster fence list" names the nodes.
+                If they are off, run "muster node confirm-dead NODES --why TEXT".
   - interval: 1m
     input_series:
       - {series: 'muster_node_findings{cluster="main",kind="frozen",controller="c1"}', values: _x6 6x40}

@@ -31,6 +31,31 @@ groups:
         annotations:
           summary: >-
             {{ $labels.instance }} does not answer. "muster status" says how many more may fail.
+      # The second part counts the controllers that answer Prometheus, if the leader does not tell its margin.
+      - alert: MusterNoMargin
+        expr: >-
+          (max by (cluster) (muster_raft_margin)
+          or sum by (cluster) (up{job="muster"}) - floor(count by (cluster) (up{job="muster"}) / 2) - 1) == 0
+          and count by (cluster) (up{job="muster"}) >= 3
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            No further controller may fail. "muster status" says which ones are missing, and why.
+      - alert: MusterControllerRestartsOften
+        expr: changes(up{job="muster"}[15m]) >= 8 or resets(muster_uptime_seconds[15m]) >= 4
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} keeps restarting. "muster status" or its log says why.
+      - alert: MusterControllersRefuseEachOther
+        expr: max by (cluster, replica) (increase(muster_raft_replica_refusals_total[2m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            Connections to {{ $labels.replica }} are refused. "muster doctor --no-jobs" says which controller has another key,
+            clock or certificate.
       - alert: MusterControllerCannotServe
         expr: muster_health_problem == 1
         for: 2m
@@ -100,7 +125,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            {{ $labels.replica }} lost data that it had stored. Replace its disk, and run "muster replica replace".
+            {{ $labels.replica }} lacks entries that it had acknowledged. "muster status" says whether it repairs itself.
+      - alert: MusterControllerWasRepaired
+        expr: max by (cluster, replica) (muster_repair_age_seconds) < 12 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The store of {{ $labels.replica }} was damaged or reverted, and is replaced. Check its disk. "muster audit --kind
+            controllers" has the times.
+      - alert: MusterApplyFallsBehind
+        expr: min_over_time(muster_raft_apply_lag_entries[10m]) > 1000
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} applies changes more slowly than they are made. Check its disk and its load.
       - alert: MusterDiskFillsUp
         expr: muster_disk_free_bytes < 2 * muster_disk_low_bytes
         for: 5m
@@ -154,7 +192,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: >-
-            A fence agent has failed, so the jobs of a lost node wait. Run "muster fence list".
+            A fence agent has failed, so the jobs of a lost node may wait. "muster fence history" has its error.
       - alert: MusterFencesHeldBack
         expr: max by (cluster) (increase(muster_fences_held_back_total[30m])) > 0
         labels: {severity: critical}
@@ -168,12 +206,13 @@ groups:
         annotations:
           summary: >-
             A job in {{ $labels.partition }} has waited for three days. "muster why JOBID" says why.
-      # The peer runs: another controller hears it, or it serves its own metrics.
+      # The peer runs: another controller hears it, or it serves its own metrics. A refusal is no fault of the link.
       - alert: MusterControllerLinkFails
         expr: >-
           max by (cluster, controller, peer) (muster_peer_silent) == 1
           and on (cluster, peer) (muster_peer_silent == 0
           or label_replace(count by (cluster, controller) (muster_peer_silent), "peer", "$1", "controller", "(.*)"))
+          unless on (cluster, peer) label_replace(increase(muster_raft_replica_refusals_total[2m]) > 0, "peer", "$1", "replica", "(.*)")
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -241,6 +280,22 @@ groups:
           summary: >-
             Controller {{ $labels.peer }} has failed to fence {{ $value }} of the nodes. The jobs there wait only while
             every controller fails. To do: check the routes and firewalls between these hosts.
+      - alert: MusterFenceDeviceFails
+        expr: max by (cluster) (muster_node_findings{kind="fence_device_fails"})
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            A fence device of {{ $value }} of the nodes fails, so it could not prove that its node is off. To do: read its
+            error in "muster fence list", correct the device or fence.conf, and run "muster fence NAME --dry-run".
+      - alert: MusterJobsWaitForProof
+        expr: max by (cluster) (muster_lease_wait_seconds_max) > 1.1 * max by (cluster) (muster_lease_seconds > 0) + 2
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The lease of a lost node is over, and its jobs still wait for its witnesses. "muster fence list" names the nodes.
+            If they are off, run "muster node confirm-dead NODES --why TEXT".
       - alert: MusterJobsAreFrozen
         expr: max by (cluster, controller) (muster_node_findings{kind="frozen"})
         for: 2m

@@ -261,7 +261,7 @@ impl Writer {
     /// Calls the callbacks. Returns whether this was the last group.
     fn complete(&mut self, group: Group, synced: io::Result<()>) -> bool {
         if let Err(error) = &synced {
-            self.fault.set(format!("log: {error}"));
+            self.fault.set_error("log", error);
         } else {
             self.durable.send_replace(self.end_of(&group));
         }

@@ -15,7 +15,7 @@ const PREVIOUS_RELEASE: &str = "0.6.0";
 pub(crate) const JOIN_ANEW: &str = "move this controller's store aside, remove /var/lib/muster/controller.state, and \
     start it: it then gets the state of the others";
 
-/// Why a store cannot be opened. The process logs it and ends.
+/// Why a store cannot be opened.
 #[derive(Debug, Error)]
 pub enum OpenError {
     /// Another process uses it.

@@ -3,7 +3,7 @@
 use muster_model::cluster::FEATURE_LEVEL_MAX;
 use muster_proto::durable::Batch;
 
-use crate::store::StoreKind;
+use crate::store::{Compactions, StoreKind};
 
 /// Raft's timers and the longest waits, in milliseconds.
 #[derive(Clone, Debug)]
@@ -44,6 +44,8 @@ impl Default for Timers {
 pub struct Options {
     /// Where it stores its data.
     pub store: StoreKind,
+    /// See its type.
+    pub compactions: Compactions,
     /// Raft's timers.
     pub timers: Timers,
     /// The simulation's seed for openraft's random numbers. It applies to the thread that opens the replica. `None`: random
@@ -66,6 +68,7 @@ impl Options {
     pub fn new(store: StoreKind) -> Options {
         Options {
             store,
+            compactions: Compactions::On,
             timers: Timers::default(),
             random_seed: None,
             runtime: None,

@@ -10,5 +10,5 @@ kill -9 "$(cat "$DIR/run/bmc-n1.pid")"
 must cut_network n1
 await_second_attempt 40
 expect "0 1 0" "$(machine n1 power) $(machine n2 power) $(interleaved_lines)" "power of n1 and n2, interleaved lines"
-expect_match 'off.*; level 2; /usr/sbin/fence_apc_snmp: off' "$(fence_of n1)"
+expect_match 'off.*; level 2; /usr/sbin/fence_apc_snmp: off .before: /usr/sbin/fence_ipmilan off: no answer.*' "$(fence_of n1)"
 expect_part 'ALERT: a node could not be fenced' "$(leaders_log)"

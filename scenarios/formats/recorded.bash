@@ -161,7 +161,7 @@ expect_refusal() {
 # Converts each store. One that needs no conversion stays as it is.
 migrate_stores() {
   local store
-  for store in "$DIR"/state/*/*/; do
+  for store in "$DIR"/state/*/c[0-9]/; do
     run migrate "$store"
     expect_match "0 .*(has risen from [0-9]+ to 14\..*older-releases.md|Nothing was written).*" "$RC $OUT$ERR" "the conversion of $store"
   done

@@ -56,7 +56,9 @@ expect 1 "$RC" "$OUT"
 # A controller does not take the empty mount point of its disk for a new disk.
 on c3 systemctl stop muster-controller.service
 mount -t tmpfs empty "$DIR/state/plain/c3"
-refused "is empty, but this controller had its state" start_controller c3
+start_controller c3
+await 30 '*is empty, but this controller had a state*' muster status
+on c3 systemctl stop muster-controller.service
 umount "$DIR/state/plain/c3"
 start_controller c3
 eventually 30 do_all_vote || fail "three voters" "$(muster status)"

@@ -200,6 +200,7 @@ config rollback 1 --why test
 config edit plain.conf --why test
 audit --json --user root --since now-1hours --until now+1hours --limit 9
 audit --json --job 1
+audit --json --kind controllers
 waste --json --since now-1hours --until now+1hours --account none
 waste --clusters plain
 waste --now --json

@@ -83,6 +83,7 @@ impl Simulator {
             &["--site"],
             &["--gangs"],
             &["--racks"],
+            &["--repairs"],
             &["--dynamic", "--leases"],
             &["--restore"],
             &["--witnesses"],
@@ -190,10 +191,10 @@ mod tests {
         let stories = vec!["one".to_owned(), "two".to_owned()];
         let simulator = Simulator { program: String::new(), stories, states: String::new() };
         let plan = Plan { minutes: 1, jobs: 1, replicas: 5, nodes: 50, from: None };
-        let runs: Vec<String> = (0..34).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
+        let runs: Vec<String> = (0..36).map(|seed| simulator.arguments(&plan, seed).join(" ")).collect();
         assert_eq!(runs[0], "--replicas 5 --nodes 50 0");
         assert_eq!(runs[3], "--fencing --changes --replicas 5 --nodes 50 3");
-        assert_eq!([&runs[16], &runs[33]], ["--story one 16", "--story two 33"]);
+        assert_eq!([&runs[17], &runs[35]], ["--story one 17", "--story two 35"]);
     }
 
     #[test]

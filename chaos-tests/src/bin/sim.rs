@@ -19,6 +19,7 @@ const USAGE: &str = "usage: sim [SIZE] [--calm] [--again N] [--brief] SEED | sim
   --site: programs, a filter, a feed, power saving, reservations, triggers, a crontab, heterogeneous jobs, an import; no other kind.
   --dynamic: all nodes but two (three with --racks) register themselves, are deleted, and return.
   --racks: nodes are in two blocks, and jobs have segments or a block alone.
+  --repairs: stores of controllers are damaged and reverted.
   --training: at least five nodes, and a job that recovers by itself; only with --fencing, --leases or --witnesses.
   --outages: a rack, a room and a shared service are away under healthy jobs, with every automatic rule.
   --links: random sets of links lose packets in one direction, and nothing else fails; only with --fencing, --leases or --witnesses.
@@ -78,6 +79,7 @@ fn parse() -> Result<Wanted> {
             "--site" => wanted.shape.site = true,
             "--dynamic" => wanted.shape.dynamic = true,
             "--racks" => wanted.shape.racks = true,
+            "--repairs" => wanted.shape.repairs = true,
             "--gangs" => wanted.shape.gangs = true,
             "--training" => wanted.shape = wanted.shape.with_training(Training::Resumes),
             "--outages" => wanted.shape = wanted.shape.with_outages(),
@@ -102,6 +104,9 @@ fn parse() -> Result<Wanted> {
     }
     if (wanted.shape.accounts || wanted.shape.bad_day || wanted.shape.dynamic) && wanted.shape.changes {
         bail!("{USAGE}");
+    }
+    if wanted.shape.repairs && (wanted.shape.replicas < 3 || wanted.shape.restore) {
+        bail!("--repairs needs three controllers, and does not go with --restore");
     }
     if wanted.shape.racks && (wanted.shape.changes || wanted.shape.gangs || wanted.shape.accounts) {
         bail!("--racks does not go with --changes, --gangs or --accounts");
@@ -135,6 +140,7 @@ fn kinds(shape: &Shape) -> Vec<&'static str> {
         (shape.site, "--site"),
         (shape.dynamic, "--dynamic"),
         (shape.racks, "--racks"),
+        (shape.repairs, "--repairs"),
         (shape.gangs, "--gangs"),
         (shape.training.is_some_and(|it| it != Training::Fleet), "--training"),
         (shape.training == Some(Training::Fleet), "--outages"),

@@ -10,6 +10,7 @@ mod p11_no_poison;
 mod p12_no_harm_on_a_guess;
 mod p13_one_path_is_enough;
 mod p14_results_are_true;
+mod p15_repairs_itself;
 mod p1_acked_is_durable;
 mod p2_exactly_once;
 mod p3_one_run_at_a_time;
@@ -117,6 +118,7 @@ pub fn breaches(seen: &Seen, states: &[FinalState]) -> Vec<String> {
             ("P10 always-on", p10_always_on::check(seen)),
             ("P12 no-harm-on-a-guess", p12_no_harm_on_a_guess::check(seen)),
             ("P13 one-path-is-enough", p13_one_path_is_enough::check(seen)),
+            ("P15 repairs-itself", p15_repairs_itself::check(seen)),
             ("honest-status", honest_status::check(seen)),
             ("racks", racks::check(seen, states)),
             ("recovery", recovery::check(seen, states)),

@@ -8,6 +8,7 @@ pub mod links;
 pub mod outages;
 pub mod racks;
 mod registers;
+pub mod repairs;
 pub mod results;
 pub mod site;
 pub mod training;
@@ -180,6 +181,8 @@ pub struct Seen {
     pub links: links::LinksSeen,
     /// Empty without a restore or a long outage of all nodes.
     pub results: results::ResultsSeen,
+    /// Empty unless a store is damaged.
+    pub repairs: repairs::RepairsSeen,
     /// Daemons that ended by themselves although they had no fault.
     pub ended: Vec<String>,
 }

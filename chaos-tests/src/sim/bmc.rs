@@ -78,12 +78,12 @@ struct Inner {
     manners: BTreeMap<String, Manner>,
     /// By controller and node. Links that are missing are up.
     links: BTreeMap<(String, String), BmcLink>,
-    /// The links that the first controller gets that calls a device. That one is the leader.
+    /// The links that the first controller gets that orders a device to switch off. That one is the leader.
     first_links: Option<BmcLink>,
     off: BTreeSet<String>,
     orders: BTreeMap<(u64, u64), Order>,
     serial: u64,
-    /// Whether any device was ordered to switch off, and whether any was asked for its state.
+    /// Whether any device was ordered to switch off, and whether any was asked for its state since.
     called: bool,
     asked: bool,
 }
@@ -162,8 +162,8 @@ impl Bmcs {
         self.inner().asked
     }
 
-    fn link(&self, controller: &str, node: &str) -> BmcLink {
-        let first_links = self.inner().first_links.take();
+    fn link(&self, controller: &str, FenceCall { node, action, .. }: &FenceCall) -> BmcLink {
+        let first_links = self.inner().first_links.take_if(|_| *action == FenceAction::Off);
         if let Some(link) = first_links {
             self.set_link(controller, None, link);
         }
@@ -204,7 +204,7 @@ impl FenceAgents for SimAgents {
 
 impl SimAgents {
     async fn send(&self, call: &FenceCall) -> Result<FenceSaid, String> {
-        match self.bmcs.link(&self.controller, &call.node) {
+        match self.bmcs.link(&self.controller, call) {
             BmcLink::Up => return self.serve(call).await,
             BmcLink::OneWay => drop(self.serve(call).await),
             BmcLink::Cut => {}
@@ -221,7 +221,9 @@ impl SimAgents {
         match (call.action, manner) {
             (_, Manner::Dead) => std::future::pending().await,
             (FenceAction::Status, _) => {
-                self.bmcs.inner().asked = true;
+                let mut inner = self.bmcs.inner();
+                inner.asked = inner.called;
+                drop(inner);
                 Ok(if self.bmcs.is_off(&call.node) { FenceSaid::IsOff } else { FenceSaid::IsOn })
             }
             (_, Manner::Lying) => Ok(FenceSaid::Acknowledged),

@@ -21,16 +21,17 @@ impl Storm {
         undo
     }
 
-    /// The controller restarts at once, and refuses the damaged store. If it could not detect the
-    /// damage, there is only a crash.
+    /// The controller restarts at once, and finds the damage. If it could not detect it, there is only a crash.
     pub(super) fn damage_disk(&mut self, sim: &mut Sim<'_>, now_ms: u64, name: &str) -> Vec<Undo> {
         if !self.may_lose(name) {
             return Vec::new();
         }
+        let replica = self.replica_of(name).map(|replica| replica.identity().replica);
         let undo = self.crash_controller(sim, now_ms, name.to_owned());
         if undo.is_empty() || !self.world.disks[name].lose_synced_entries(LOST_ENTRIES) {
             return undo;
         }
+        self.world.oracle.seen().repairs.damaged.extend(replica);
         self.world.changes.set_ill(name, true);
         self.start(sim, name);
         vec![Undo::ReplaceDisk(name.to_owned())]
@@ -71,7 +72,6 @@ impl Storm {
             self.count(match why.as_str() {
                 _ if too_old => OLD_PROGRAMS_REFUSED,
                 why if why.contains("was removed from the cluster") => "removed replicas that ended",
-                why if why.starts_with("did not start") => "damaged stores refused",
                 _ => "controllers that ended for their disk",
             });
             if self.down.insert(name.clone()) {

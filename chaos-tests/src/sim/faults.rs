@@ -4,6 +4,7 @@ use super::bad_day;
 use super::bmc::BmcLink;
 use super::chance::{Dice, mixed};
 use super::links::{self, Host};
+use super::repairs::{self, Harm};
 use super::site::Shape;
 use super::training::{self, Training};
 use crate::oracle::links::Loss;
@@ -76,6 +77,8 @@ pub(crate) enum What {
     /// A controller's disk loses synced data, and is later replaced by an empty one. Only
     /// if all others have their data.
     DamageDisk(usize),
+    /// The store of a controller is damaged or reverted.
+    HarmStore(Host, Harm),
     /// One controller has a full disk.
     FullDisk(usize),
     /// Every sync fails at one controller.
@@ -161,6 +164,7 @@ impl What {
             What::AllClocksJump(_) => "jumps of all clocks",
             What::WipeDisk(_) => "disks replaced",
             What::DamageDisk(_) => "disks that lost what was synced",
+            What::HarmStore(..) => "harmed stores",
             What::FullDisk(_) => "full disks",
             What::FailSyncs(_) => "disks that fail to sync",
             What::Upgrade(_) => "programs upgraded",
@@ -235,6 +239,7 @@ pub(crate) fn plan(seed: u64, shape: &Shape) -> Vec<Fault> {
     }
     faults.extend(plan_broken_links(seed, shape));
     faults.extend(training::plan(seed, shape));
+    faults.extend(repairs::plan(seed, shape));
     if shape.restore {
         let at_ms = dice.between(7_000, 12_000);
         faults.push(Fault { at_ms, for_ms: 100, what: What::Restore });

@@ -33,6 +33,7 @@ mod programs;
 mod proof;
 mod recovery;
 mod registers;
+mod repairs;
 mod run;
 mod script;
 mod scripts;

@@ -184,6 +184,7 @@ impl Run {
             storm.bury_ended(&mut self.sim, now_ms);
             if now_ms % LOOK_MS < TICK_MS {
                 storm.look_for_calm(now_ms);
+                storm.replace_refused_stores(&mut self.sim, now_ms);
             }
         }
         if now_ms % LOOK_MS < TICK_MS {

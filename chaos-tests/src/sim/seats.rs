@@ -66,6 +66,11 @@ impl Seats {
         self.inner().running.values().filter(|it| it.leads()).map(|it| it.node_sessions()).max().unwrap_or(0)
     }
 
+    /// The controllers whose store has a problem, with its text.
+    pub(crate) fn store_problems(&self) -> Vec<(String, String)> {
+        self.inner().running.iter().filter_map(|(name, it)| Some((name.clone(), it.store_problem()?))).collect()
+    }
+
     /// All running replicas.
     pub(crate) fn replicas(&self) -> Vec<(String, Replica)> {
         let inner = self.inner();

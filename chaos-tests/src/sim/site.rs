@@ -2,6 +2,7 @@
 
 use super::bmc::BmcLink;
 use super::changes::Changes;
+use super::faults::{Fault, What};
 use super::links::LinkFaults;
 use super::stories::Story;
 use super::training::{self, Training};
@@ -97,6 +98,8 @@ pub struct Shape {
     pub crowd: bool,
     /// Whether all controllers lose their disks, and an older snapshot is restored.
     pub restore: bool,
+    /// Whether stores are damaged and reverted. It needs three controllers.
+    pub repairs: bool,
     /// A job that recovers by itself.
     pub training: Option<Training>,
     /// Cut links, in place of the usual faults.
@@ -126,6 +129,7 @@ impl Default for Shape {
             gangs: false,
             crowd: false,
             restore: false,
+            repairs: false,
             training: None,
             links: None,
         }
@@ -189,6 +193,12 @@ impl Shape {
     /// Whether all nodes are away for longer than the time limits of some jobs.
     pub(crate) fn outlasts_limits(&self) -> bool {
         self.story.is_some_and(|story| story.outlasts_limits)
+    }
+
+    /// Whether a store may be damaged or reverted.
+    pub(crate) fn harms_stores(&self) -> bool {
+        let harms = |fault: &Fault| matches!(fault.what, What::HarmStore(..));
+        self.repairs || self.story.is_some_and(|story| story.faults.iter().any(harms))
     }
 
     /// Whether programs have two versions. The older one founds the cluster.

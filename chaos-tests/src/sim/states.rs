@@ -171,11 +171,16 @@ pub const STATES: &[&str] = &[
     "strikes",
     STRIKES_ON_WORK,
     "strikes without an open fence",
+    // With damaged stores.
+    "disks reverted",
+    "harmed stores",
+    "repairs completed",
+    "stores left to an administrator",
+    "stores set aside",
     // With changes of the cluster.
     "clocks that jump",
     "jumps of all clocks",
     "controllers that ended for their disk",
-    "damaged stores refused",
     "disks replaced",
     "disks that fail to sync",
     "disks that lost what was synced",

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use muster_raft_store::MemoryDisk;
 use turmoil::Sim;
 
 use super::bmc::BmcLink;
@@ -18,6 +19,7 @@ use super::world::World;
 pub(crate) const LATENCY_MS_MAX: u64 = 4;
 /// Log operations of an incomplete write that may survive a power cut.
 const TORN_MAX: u64 = 3;
+const POSTPONED_MS: u64 = 6;
 
 /// How to end a fault.
 #[derive(Clone, Debug)]
@@ -34,6 +36,9 @@ pub(super) enum Undo {
     EaseDisk(String),
     MendDisk(String),
     ReplaceDisk(String),
+    MendStore(String),
+    /// With the image, and the replica and the term that it has.
+    Revert(String, MemoryDisk, u64, u64),
     ClockBack(String, i64),
     StartMunged(String),
     HealSpool(String),
@@ -53,6 +58,7 @@ pub(crate) struct Storm {
     pub(super) down: BTreeSet<String>,
     /// Whether the second part of the story has begun.
     followed: bool,
+    pub(super) is_healed: bool,
     pub(super) calm: Calm,
     /// The number of open faults of networks, disks and clocks.
     pub(super) disturbances: usize,
@@ -75,6 +81,7 @@ impl Storm {
             serial: 0,
             down: BTreeSet::new(),
             followed: false,
+            is_healed: false,
             calm: Calm::default(),
             disturbances: 0,
             happened,
@@ -108,9 +115,16 @@ impl Storm {
         for (undo, _) in std::mem::take(&mut self.undo).into_values() {
             self.take_back(sim, now_ms, &undo);
         }
-        self.disturbances = 0;
+        self.undo.clear();
+        (self.disturbances, self.is_healed) = (0, true);
         self.power_all(sim, now_ms);
         self.world.trace.event_at(now_ms, "healed");
+    }
+
+    /// Tries this end of a fault again in a moment. After the healing it is dropped.
+    pub(super) fn postpone(&mut self, now_ms: u64, undo: Undo) {
+        self.serial += 1;
+        self.undo.insert((now_ms + POSTPONED_MS, self.serial), (undo, false));
     }
 
     fn begin(&mut self, sim: &mut Sim<'_>, now_ms: u64, fault: Fault) {
@@ -230,6 +244,8 @@ impl Storm {
             Undo::EaseDisk(name) => self.ease_disk(sim, now_ms, name),
             Undo::MendDisk(name) => self.mend_disk(sim, now_ms, name),
             Undo::ReplaceDisk(name) => self.replace_disk(sim, now_ms, name),
+            Undo::MendStore(name) => self.mend_store(name),
+            Undo::Revert(name, image, replica, term) => self.revert(sim, now_ms, name, image, (*replica, *term)),
             Undo::NormalDisk(name) => self.world.disks[name].set_sync_ms(0),
             Undo::HealSpool(name) => self.world.machines[name].set_spool_hung(false),
             Undo::Answer(name) => self.world.machines[name].set_silent(false),

@@ -70,6 +70,7 @@ impl Storm {
             What::WipeSpool(node) => self.wipe_spool(sim, now_ms, node),
             What::WipeDisk(one) => self.wipe_disk(sim, now_ms, &all[one]),
             What::DamageDisk(one) => self.damage_disk(sim, now_ms, &all[one]),
+            What::HarmStore(host, harm) => self.harm_store(sim, now_ms, self.host(host, leader.as_ref()), harm),
             What::FullDisk(one) | What::FailSyncs(one) => self.fail_disk(&all[one], what),
             What::SlowDisk(one, ms) => self.slow_disk(&all[one], ms),
             What::AllDisksSlow(ms) => all.iter().flat_map(|name| self.slow_disk(name, ms)).collect(),

@@ -8,6 +8,7 @@ use muster_proto::durable::{FenceState, NodeBase, NodePhase};
 use muster_raft_store::{Replica, Role};
 
 use super::proof::Proofs;
+use super::repairs::RepairWatch;
 use super::seats::{Committed, attempt, look};
 use super::states::{FOLLOWERS_CALLED, OLD_PROGRAMS_SERVED};
 use super::training::watch::TrainingWatch;
@@ -40,6 +41,7 @@ pub(crate) struct Watch {
     leaderless_ms: Option<u64>,
     proofs: Proofs,
     training: TrainingWatch,
+    repairs: RepairWatch,
     /// All attempts that were in an applied state.
     pub(crate) committed: Committed,
     /// Violations.
@@ -67,6 +69,7 @@ impl Watch {
             leaderless_ms: None,
             proofs: Proofs::new(world),
             training: TrainingWatch::default(),
+            repairs: RepairWatch::default(),
             committed: Committed::new(),
             breaches: BTreeSet::new(),
             reached: BTreeMap::new(),
@@ -88,6 +91,9 @@ impl Watch {
         self.note_leaderless(now_ms, replicas.iter().any(|(_, replica)| replica.leadership().borrow().leads()));
         if self.world.shape.links.is_some() {
             self.note_links(now_ms, &replicas);
+        }
+        for what in self.repairs.look(&self.world, &replicas) {
+            self.count(what);
         }
         self.logs.retain(|known, _| replicas.iter().any(|(name, _)| name == known));
         for (name, replica) in replicas {

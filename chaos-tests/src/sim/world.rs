@@ -197,6 +197,7 @@ impl World {
             feature_level_max: self.shape.upgrades().then(|| self.changes.level(&name)),
             try_start: None,
             is_inside: false,
+            had_store: false,
             fallback: None,
         };
         let users = Arc::new(site::users(&self.shape));

@@ -17,24 +17,20 @@ fn a_controller_refuses_the_store_of_another() {
 }
 
 #[test]
-fn a_damaged_log_ends_its_controller_and_a_wiped_one_is_admitted_anew() {
+fn a_controller_with_a_damaged_log_repairs_itself() {
     let mut site = Site::start(3, 0);
     for number in 0..20 {
         site.run("sbatch", &["--parsable", "-H", "-J", &format!("a{number}"), "--wrap", "true"]);
     }
     site.kill("c3");
     let store = site.path("state/proc/c3");
-    let damaged = spoil_log(&store);
+    spoil_log(&store);
     site.start_controller("c3");
-    let status = site.daemon("c3").ends();
-    let said = site.daemon("c3").said();
-    assert!(!status.success() && said.contains(&store.display().to_string()), "{said}");
-    assert!(said.to_lowercase().contains("corrupt") || said.contains("damaged"), "{}: {said}", damaged.display());
     site.run("sbatch", &["-H", "-J", "meanwhile", "--wrap", "true"]);
-    eventually("the others say that it is gone", || site.voters() == 2);
-    fs::remove_dir_all(&store).expect("the site is ours");
-    site.start_controller("c3");
-    eventually("it is admitted and votes", || site.voters() == 3);
+    eventually("it votes with a new store", || is_repaired(&site));
+    let said = site.daemon("c3").said();
+    assert!(said.contains(&store.join("log").display().to_string()), "{said}");
+    eventually("the old store is deleted", || !store.join("set-aside").exists());
     site.kill("c1");
     site.run("sbatch", &["-H", "-J", "after", "--wrap", "true"]);
     assert_eq!(site.run("squeue", &["-h", "-o", "%i"]).lines().count(), 22, "with c1 gone its vote counts");
@@ -78,7 +74,7 @@ fn a_full_disk_ends_its_controller_and_the_others_serve_until_it_has_room_again(
 }
 
 #[test]
-fn rows_damaged_under_a_running_controller_end_it_when_they_are_read_and_the_others_serve() {
+fn rows_damaged_under_a_running_controller_are_never_served_and_are_repaired() {
     let mut site = Site::start(3, 0);
     let script = format!("#!/bin/sh\n# {}\n", noise(350_000));
     site.write("large.sh", &script);
@@ -115,26 +111,27 @@ fn rows_damaged_under_a_running_controller_end_it_when_they_are_read_and_the_oth
     };
 
     let mut damaged = restart_and_damage(&mut site);
-    eventually("it reads the script, and ends", || {
+    eventually("it reads the script, and finds the damage", || {
         let answer = script_of_c3(&site);
         assert!(answer.is_empty() || answer.trim_end() == script.trim_end(), "a damaged script was served");
-        let has_ended = site.daemon("c3").child.try_wait().expect("it is ours").is_some();
+        let has_found = site.daemon("c3").said().contains("orruption");
         // After a start, RocksDB rewrites each new file once. It may have read this one just before the damage.
-        if !answer.is_empty() && !has_ended && !damaged.exists() {
+        if !answer.is_empty() && !has_found && !damaged.exists() {
             damaged = restart_and_damage(&mut site);
         }
-        has_ended
+        has_found
     });
-    assert!(!site.daemon("c3").ends().success());
     let said = site.daemon("c3").said();
     assert!(said.contains(&damaged.display().to_string()) && said.contains("orruption"), "{said}");
 
     assert_eq!(site.run("scontrol", &["write", "batch_script", id, "-"]).trim_end(), script.trim_end());
     site.run("sbatch", &["-H", "--wrap", "true"]);
-    fs::remove_dir_all(site.path("state/proc/c3")).expect("the site is ours");
-    site.start_controller("c3");
-    eventually("the wiped one is admitted and votes", || site.voters() == 3);
+    eventually("it votes with a new store", || is_repaired(&site));
     eventually("it has its rows anew", || c3_has_job(&site) && script_of_c3(&site).trim_end() == script.trim_end());
+}
+
+fn is_repaired(site: &Site) -> bool {
+    site.run("muster", &["audit", "--kind", "controllers"]).contains("repaired-replica") && site.voters() == 3
 }
 
 /// Text that cannot be compressed.
@@ -153,7 +150,7 @@ fn largest_rows(store: &Path) -> PathBuf {
 }
 
 /// Changes bytes in the middle of the newest log file.
-fn spoil_log(store: &Path) -> PathBuf {
+fn spoil_log(store: &Path) {
     let files =
         fs::read_dir(store.join("log")).expect("a store has a log").map(|entry| entry.expect("readable").path());
     let logs = files.filter(|path| path.extension().is_some_and(|ending| ending == "log"));
@@ -163,5 +160,4 @@ fn spoil_log(store: &Path) -> PathBuf {
     let middle = bytes.len() / 2;
     bytes[middle..middle + 64].iter_mut().for_each(|byte| *byte ^= 0xff);
     fs::write(&path, bytes).expect("it is ours");
-    path
 }

@@ -75,6 +75,15 @@ fn jobs_keep_to_their_racks_while_nodes_come_and_go() {
 }
 
 #[test]
+fn controllers_repair_their_stores_under_faults() {
+    let seeds = if first_seed() == FIRST_SEED { 2 } else { 10 };
+    let kinds: [&[&str]; 3] = [&["--repairs"], &["--repairs", "--replicas", "5"], &["--repairs", "--changes"]];
+    let said: String =
+        (0..seeds).zip(kinds.iter().cycle()).map(|(turn, kind)| once(first_seed() + turn, kind)).collect();
+    assert!(said.contains("harmed stores"), "{said}");
+}
+
+#[test]
 fn a_job_that_asks_for_it_recovers_from_every_fault() {
     let said = twice(first_seed(), &["--training", "--leases"]) + &once(first_seed(), &["--training", "--fencing"]);
     assert!(count(&said, "silent nodes") > 0, "{said}");

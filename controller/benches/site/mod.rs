@@ -47,6 +47,7 @@ pub(crate) async fn start(directory: &Path, lines: &str) -> Result<Controller> {
         feature_level_max: None,
         try_start: None,
         is_inside: false,
+        had_store: false,
         fallback: None,
     };
     let user = |name: &str, uid| User {

@@ -5,7 +5,8 @@ use std::time::Duration;
 use futures::future::join_all;
 use muster_dialect::conf::{FenceDevice, HIDDEN_PASSWORD};
 use muster_dialect::errno;
-use muster_proto::durable::{RequestFence, command};
+use muster_model::cluster::{ProbedDevice, device_id};
+use muster_proto::durable::{ProbeAnswer, RecordFenceProbe, RequestFence, command};
 use muster_proto::wire::{FencePlan, FencePlanStep, PlanFence, reply};
 
 use super::call::{ApiResult, Call, done};
@@ -25,7 +26,7 @@ impl Call<'_> {
         Ok(done(format!("fence operation {} of {name} was requested", answer.version), 1, answer.version))
     }
 
-    /// Shows how the node would be fenced, and whether the agents answer. Changes nothing.
+    /// Shows how the node would be fenced, and whether the agents answer. Nothing is switched.
     pub(super) async fn plan_fence(&self, request: &PlanFence) -> ApiResult {
         self.caller.require_admin()?;
         // Each controller may have to fence one day, so `muster doctor --deep` asks them one by one.
@@ -53,7 +54,11 @@ impl Call<'_> {
         let limit = Duration::from_secs(u64::from(device.timeout_s)).min(ASK_MAX);
         let call = FenceCall { node: name.to_owned(), device, action: FenceAction::Status };
         let answers = self.member.local.read(|cluster| cluster.nodes.by_name(name).is_some_and(|it| it.is_reachable()));
-        let state = match self.controller.settings.fence_agents.call(&call, limit).await {
+        let said = self.controller.settings.fence_agents.call(&call, limit).await;
+        if let Ok(said) = said {
+            self.record_answer(&call, said).await;
+        }
+        let state = match said {
             // Some agents call an outlet off that does not exist. A fence would then prove nothing.
             Ok(FenceSaid::IsOff) if answers => "off, but the node answers: is this its device?".to_owned(),
             Ok(FenceSaid::IsOff) => "off".to_owned(),
@@ -74,6 +79,22 @@ impl Call<'_> {
             timeout_s: call.device.timeout_s,
             power_on: call.device.power_on,
             state,
+        }
+    }
+
+    /// Ends the finding about a device that an operator has mended. The daily probe would do so a day later.
+    async fn record_answer(&self, call: &FenceCall, said: FenceSaid) {
+        let answer = match said {
+            FenceSaid::IsOn => ProbeAnswer::On,
+            FenceSaid::IsOff => ProbeAnswer::Off,
+            FenceSaid::Acknowledged => return,
+        };
+        let is_failing = |it: &ProbedDevice<'_>| it.node.name() == call.node && *it.device == call.device;
+        if self.member.local.read(|cluster| cluster.failing_fence_devices().iter().any(is_failing)) {
+            let (node, device) = (call.node.clone(), device_id(&call.device).into());
+            let record = RecordFenceProbe { node, device, answer: answer.into(), error: String::new() };
+            // Only the leader can, and the operator sees whether the finding has gone.
+            let _ = self.member.proposer.propose_as_leader(command::Body::RecordFenceProbe(record)).await;
         }
     }
 }

@@ -6,7 +6,7 @@ use muster_channel::tls::NO_CERTIFICATES_ADVICE;
 use muster_dialect::errno;
 use muster_proto::durable::{AdmitReplica, Batch, ConfigFiles, FoundCluster, Origin, command};
 use muster_proto::wire::{InitCluster, Joined, reply};
-use muster_raft_store::Identity;
+use muster_raft_store::{Compactions, Identity};
 
 use super::call::ApiResult;
 use super::change::answer_of;
@@ -48,6 +48,10 @@ async fn found_once(
         }
         return Err(Refusal::with(errno::ESLURM_ALREADY_DONE, "this controller belongs to a cluster already"));
     }
+    if let Some(problem) = controller.health.store_problem() {
+        let why = format!("no cluster was created, because this controller has had one: {}", problem.why);
+        return Err(Refusal::with(errno::SLURM_ERROR, why));
+    }
     check(&files(controller, &request), controller)?;
     check_tls(controller, &files(controller, &request))?;
     super::extensions::check(controller, &files(controller, &request), true).await?;
@@ -55,10 +59,10 @@ async fn found_once(
         cluster_id,
         generation: FIRST_GENERATION,
         replica: FOUNDER,
-        store_id: controller.store_id,
+        store_id: controller.store.borrow().id,
         name: controller.name().to_owned(),
     };
-    let member = start_replica(controller, identity).await;
+    let member = start_replica(controller, identity, Compactions::On).await;
     let member = member.map_err(|why| Refusal::with(errno::SLURM_ERROR, why.to_string()))?;
     finish(controller, &member, origin, request).await?;
     controller.set_member(member.clone());
@@ -118,6 +122,7 @@ async fn finish(
         client_address: controller.client_address.clone(),
         feature_level: level,
         version: VERSION.to_owned(),
+        predecessor: 0,
     };
     // The history of the configuration names the user and the host of `muster init`.
     let mut founding = leader_command(command::Body::FoundCluster(found));
@@ -147,6 +152,6 @@ fn joined(member: &ReplicaContext) -> reply::Body {
         replica: identity.replica,
         cluster_id: identity.cluster_id.to_vec().into(),
         generation: identity.generation,
-        retired: false,
+        ..Joined::default()
     })
 }

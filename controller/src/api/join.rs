@@ -1,8 +1,8 @@
-//! Another controller asks to be admitted as a replica, or reports its new address or version.
+//! Another controller asks to be admitted as a replica, reports its new address or version, or asks for a repair.
 
 use muster_dialect::errno;
 use muster_model::cluster::Cluster;
-use muster_proto::durable::{AdmitReplica, ReplicaRow, command};
+use muster_proto::durable::{AdmitReplica, ReplicaRow, StoreDamage, command};
 use muster_proto::wire::{JoinCluster, Joined, reply};
 
 use super::call::{ApiResult, Call};
@@ -25,20 +25,37 @@ impl Call<'_> {
         let identity = &self.member.local.identity;
         let joined = |replica, retired| {
             let cluster_id = identity.cluster_id.to_vec().into();
-            reply::Body::Joined(Joined { replica, cluster_id, generation: identity.generation, retired })
+            Joined { replica, cluster_id, generation: identity.generation, retired, is_for_repair: false }
         };
+        let is_about_repair = request.damage() != StoreDamage::None || request.predecessor != 0;
+        if is_about_repair {
+            self.check_may_repair(&request)?;
+        }
         let known = |cluster: &Cluster| cluster.replicas.iter().find(|row| row.store_id == request.store_id).cloned();
         if let Some(row) = self.member.local.read(known).filter(|row| row.retired) {
             // Its vote may be needed until the others continue without it.
             let needed = self.member.local.replica.members().iter().any(|member| member.peer.replica == row.replica);
-            return if needed { Err(Refusal::busy("it is being removed")) } else { Ok(joined(row.replica, true)) };
+            if needed {
+                return Err(Refusal::busy("it is being removed"));
+            }
+            let is_for_repair = self.member.local.read(|cluster| cluster.awaits_successor(&row));
+            if is_for_repair {
+                self.check_may_repair(&request)?;
+            }
+            return Ok(reply::Body::Joined(Joined { is_for_repair, ..joined(row.replica, true) }));
         }
         // Checked after that, so that a removed replica learns of its removal even if its SlurmctldHost line is gone.
         self.check_joiner(&request)?;
         // A controller repeats its request until it has the state, and each command would be an entry of the audit.
         self.read_index().await?;
-        if let Some(row) = self.member.local.read(known).filter(|row| is_repeated(&request, row)) {
-            return Ok(joined(row.replica, false));
+        let row = self.member.local.read(known);
+        if request.damage() != StoreDamage::None {
+            return Err(self.begin_repair(row, request.damage()).await);
+        }
+        match &row {
+            Some(row) if is_repeated(&request, row) => return Ok(reply::Body::Joined(joined(row.replica, false))),
+            None if request.predecessor != 0 => self.check_predecessor(&request)?,
+            _ => {}
         }
         let admit = AdmitReplica {
             name: request.name,
@@ -47,10 +64,11 @@ impl Call<'_> {
             client_address: request.client_address,
             feature_level: request.feature_level,
             version: request.version,
+            predecessor: request.predecessor,
         };
         // The caller was checked above, so the leader proposes this as its own command.
         let answer = answer_of(self.member.proposer.propose_as_leader(command::Body::AdmitReplica(admit)).await?)?;
-        Ok(joined(answer.replica, false))
+        Ok(reply::Body::Joined(joined(answer.replica, false)))
     }
 
     fn check_joiner(&self, request: &JoinCluster) -> Result<(), Refusal> {

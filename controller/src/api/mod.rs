@@ -37,6 +37,7 @@ mod measure;
 mod purge;
 mod read;
 mod reconfigure;
+mod repair;
 mod replicas;
 mod reservation;
 mod revoke_host;

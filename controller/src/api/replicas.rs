@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use muster_dialect::errno;
+use muster_model::cluster::REPLICAS_MAX;
 use muster_proto::durable::{ReplicaRow, RetireReplica, command};
 use muster_proto::wire::ChangeReplica;
 use muster_proto::wire::change_replica::Change;
@@ -46,6 +47,13 @@ impl Call<'_> {
             return Err(Refusal::with(errno::SLURM_ERROR, why));
         }
         let Some(row) = self.replica_named(name) else {
+            if self.member.local.read(|cluster| cluster.replicas.iter().filter(|row| !row.retired).count())
+                >= REPLICAS_MAX
+            {
+                return waiting(format!(
+                    "a cluster has at most {REPLICAS_MAX} controllers: remove one, and {name} is admitted"
+                ));
+            }
             return waiting(format!("waits for a controller named {name} with an empty store to ask for admission"));
         };
         if let Some(copy) = self.member.local.replica.copy_progress(row.replica) {
@@ -82,6 +90,9 @@ impl Call<'_> {
 
     pub(super) async fn remove_replica(&self, name: &str, replace: bool) -> ApiResult {
         let Some(row) = self.replica_named(name) else {
+            if !replace {
+                self.cancel_repair(name).await?;
+            }
             return self.removed_before(name);
         };
         // Two removals at the same time could each be safe, and together lose the majority. ReadIndex covers removals that another
@@ -105,6 +116,17 @@ impl Call<'_> {
         let removed = self.member.local.replica.remove(row.replica).await;
         removed.map_err(|why| Refusal::busy(format!("{name} is retired, and still a member: {why}")))?;
         Ok(done(self.removed_message(name, replace), 1, 0))
+    }
+
+    /// A controller that an operator removes during its repair does not return by itself.
+    async fn cancel_repair(&self, name: &str) -> Result<(), Refusal> {
+        let in_repair = self.member.local.read(|cluster| {
+            cluster.replicas.iter().find(|row| row.name == name && cluster.awaits_successor(row)).map(|row| row.replica)
+        });
+        if let Some(replica) = in_repair {
+            self.propose(command::Body::RetireReplica(RetireReplica { replica })).await?;
+        }
+        Ok(())
     }
 
     /// There is no replica of this name, except retired ones.
@@ -167,7 +189,7 @@ impl Call<'_> {
     }
 
     /// Without those that are retired, which are removed soon.
-    fn not_retired(&self, mut voters: Vec<Voter>) -> Vec<Voter> {
+    pub(super) fn not_retired(&self, mut voters: Vec<Voter>) -> Vec<Voter> {
         let retired =
             |replica| self.member.local.read(|cluster| cluster.replicas.get(&replica).is_some_and(|row| row.retired));
         voters.retain(|voter| !retired(voter.replica));
@@ -202,7 +224,7 @@ fn advancing(what: String, position: u64) -> ApiResult {
 }
 
 /// Why `removed` must stay. `None`: it may be removed.
-fn removal_obstacle(voters: &[Voter], removed: u64) -> Option<String> {
+pub(super) fn removal_obstacle(voters: &[Voter], removed: u64) -> Option<String> {
     let left: Vec<Voter> = voters.iter().copied().filter(|voter| voter.replica != removed).collect();
     if left.len() == voters.len() {
         return None; // It has no vote.

@@ -51,7 +51,7 @@ pub(super) fn not_a_member(controller: &ControllerContext) -> Refusal {
 
 fn pong(controller: &ControllerContext) -> reply::Body {
     let member = controller.member();
-    let cluster_id = member.as_ref().map(|member| member.local.identity.cluster_id.to_vec().into());
+    let cluster_id = controller.auth.cluster_id.get().map(|id| id.to_vec().into());
     let peers = member.as_deref().map(crate::views::peer_answers).unwrap_or_default();
     let named = |answered: bool| peers.iter().filter(|(_, it)| *it == answered).map(|(name, _)| name.clone()).collect();
     reply::Body::Pong(Pong {
@@ -65,6 +65,7 @@ fn pong(controller: &ControllerContext) -> reply::Body {
         leases: member.as_deref().and_then(crate::views::lease_terms),
         heard: named(true),
         unheard: named(false),
+        removed: member.as_deref().map(crate::views::removed_controllers).unwrap_or_default(),
     })
 }
 

@@ -46,8 +46,20 @@ impl ApiServer {
         self.controller.counters.add(kind, caller.uid, request.arrived.elapsed());
         match result {
             Err(Refusal::Redirect(_)) => Err(self.redirect().await),
+            Err(refusal) if request.only_reads && !caller.local && refusal.internal_cause().is_some() => {
+                Err(self.redirect_from_damage().unwrap_or(refusal))
+            }
             result => result,
         }
+    }
+
+    /// If this controller has met damaged rows, another one may be able to answer.
+    fn redirect_from_damage(&self) -> Option<Refusal> {
+        let Some(member) = self.controller.member() else { return Some(Refusal::any_controller()) };
+        if !member.local.replica.has_met_wrong_checksum() {
+            return None;
+        }
+        member.undamaged_peer().map(|row| Refusal::redirect_to(&row))
     }
 
     /// Only the owner of a job can have it watched. Otherwise one keepalive of a stranger would end it.

@@ -89,7 +89,7 @@ async fn send(mut snapshot: SavedSnapshot, _room: SemaphorePermit<'static>, out:
         sleep((began.elapsed() * PAUSE_TIMES).min(PAUSE_MAX)).await;
     }
     // Without the last piece, the command asks another controller.
-    if snapshot.was_cut() {
+    if snapshot.read_error().is_some() {
         return;
     }
     let end = SnapshotPiece { index: snapshot.index, ends: true, ..SnapshotPiece::default() };

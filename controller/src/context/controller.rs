@@ -8,6 +8,7 @@ use muster_dialect::conf::Config;
 use muster_model::sched::Standing;
 use muster_proto::durable::ReplicaRow;
 use muster_proto::wire::SnapshotList;
+use muster_raft_store::Identity;
 use tokio::sync::watch;
 
 use super::replica::ReplicaContext;
@@ -41,8 +42,8 @@ pub(crate) struct ControllerContext {
     pub(crate) client_address: String,
     /// `host:port` of the Raft port, as others reach it.
     pub(crate) replica_address: String,
-    /// Identifies the store. Created with it.
-    pub(crate) store_id: [u8; 16],
+    /// What the store said about itself when it was last read.
+    pub(crate) store: watch::Sender<LocalStore>,
     /// Held while this controller founds or joins a cluster, so that it does one of them once.
     pub(crate) joining: tokio::sync::Mutex<()>,
     /// The scheduled snapshots of this controller.
@@ -61,6 +62,20 @@ pub(crate) struct ControllerContext {
     boot_ms: u64,
 }
 
+/// A store that is still read so long after its replica has stopped is closed by the end of the process.
+const READERS_MAX: std::time::Duration = std::time::Duration::from_secs(60);
+
+/// The store of this controller.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct LocalStore {
+    /// Created with the store.
+    pub(crate) id: [u8; 16],
+    /// `None` until it belongs to a replica.
+    pub(crate) identity: Option<Identity>,
+    /// The store that a repair has set aside. This one may join only as its successor.
+    pub(crate) predecessor: Option<Identity>,
+}
+
 /// Arguments of [`ControllerContext::new`].
 pub(crate) struct ControllerParts {
     pub(crate) settings: Settings,
@@ -70,7 +85,6 @@ pub(crate) struct ControllerParts {
     pub(crate) users: Arc<dyn Users>,
     pub(crate) client_address: String,
     pub(crate) replica_address: String,
-    pub(crate) store_id: [u8; 16],
 }
 
 impl ControllerContext {
@@ -98,9 +112,10 @@ impl ControllerContext {
             counters,
             client_address: parts.client_address,
             replica_address: parts.replica_address,
-            store_id: parts.store_id,
+            store: watch::Sender::default(),
             joining: tokio::sync::Mutex::default(),
-            snapshots: watch::Sender::default(),
+            // Snapshots are scheduled by default, also before the saver has looked.
+            snapshots: watch::Sender::new(SnapshotList { scheduled: true, ..SnapshotList::default() }),
             own_files: OwnFilesLink::default(),
             why: Arc::default(),
             queue_samples: Default::default(),
@@ -144,7 +159,7 @@ impl ControllerContext {
         Authority::read(self.cluster(), &cert, &home.authority_key(), &owners).map(Some)
     }
 
-    /// `None`: this controller is not a member of a cluster yet.
+    /// `None`: this controller is not a member of a cluster yet, or its store cannot be used.
     pub(crate) fn member(&self) -> Option<Arc<ReplicaContext>> {
         self.member.borrow().clone()
     }
@@ -166,7 +181,38 @@ impl ControllerContext {
     /// This controller has become a member.
     pub(crate) fn set_member(&self, member: Arc<ReplicaContext>) {
         let _ = self.auth.cluster_id.set(member.local.identity.cluster_id);
+        self.store.send_modify(|store| store.identity = Some(member.local.identity.clone()));
         self.member.send_replace(Some(member));
+    }
+
+    /// This controller stops being a member, and closes its store. It goes on answering.
+    pub(crate) async fn leave(&self) {
+        let Some(member) = self.member.send_replace(None) else { return };
+        member.stop().await;
+        member.waiters.wake_all();
+        let since = tokio::time::Instant::now();
+        while member.local.replica.has_readers() {
+            if since.elapsed() > READERS_MAX {
+                self.fail("the store cannot be closed, because a snapshot or a query hangs. Start again".to_owned());
+                return std::future::pending().await;
+            }
+            tokio::time::sleep(self.settings.timers.look_again).await;
+        }
+    }
+
+    /// Runs `work` for as long as `member` is this controller's replica. `None`: it has left before `work` ended.
+    pub(crate) async fn while_member<T>(
+        &self,
+        member: &Arc<ReplicaContext>,
+        work: impl Future<Output = T>,
+    ) -> Option<T> {
+        let mut changes = self.member.subscribe();
+        let has_left = |now: &Option<Arc<ReplicaContext>>| now.as_ref().is_none_or(|now| !Arc::ptr_eq(now, member));
+        tokio::select! {
+            biased;
+            () = async { drop(changes.wait_for(has_left).await) } => None,
+            done = work => Some(done),
+        }
     }
 
     /// The leader, if that is another controller.

@@ -9,12 +9,13 @@ mod controller;
 mod fallback;
 mod lost_entries;
 mod peers;
+mod repair_requests;
 mod replica;
 mod site_programs;
 mod web_addresses;
 
 pub(crate) use admin_hosts::AdminHosts;
-pub(crate) use controller::{ControllerContext, ControllerParts};
-pub(crate) use peers::SILENCE;
+pub(crate) use controller::{ControllerContext, ControllerParts, LocalStore};
+pub(crate) use peers::{SILENCE, Successor};
 pub(crate) use replica::ReplicaContext;
 pub(crate) use web_addresses::{WebAddress, web_addresses};

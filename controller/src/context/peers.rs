@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use muster_proto::durable::ControllerStatus;
-use muster_proto::wire::Need;
+use muster_proto::durable::{ControllerStatus, ReplicaRow};
+use muster_proto::wire::{Need, Problem};
 use muster_raft_store::Peer;
 
 use super::replica::ReplicaContext;
@@ -63,8 +63,8 @@ impl ReplicaContext {
         (voters, answering)
     }
 
-    /// Voters that answer this leader and are up to date, the healthiest first. Of equally healthy ones, the one with the most log
-    /// entries comes first.
+    /// Voters that answer this leader and are up to date, the healthiest first. Of equally healthy ones, those of
+    /// `muster_non_leaders` come last, and then the one with the most log entries comes first.
     pub(crate) fn successors(&self) -> Vec<Successor> {
         let own = self.local.identity.replica;
         let metrics = self.local.replica.metrics();
@@ -78,7 +78,8 @@ impl ReplicaContext {
         let others = voters.map(|member| member.peer.replica).filter(|replica| *replica != own);
         let mut successors: Vec<Successor> = others.filter_map(successor).collect();
         successors.sort_by_key(|next| {
-            (next.worst.is_none(), next.worst.map(health::severity), std::cmp::Reverse(next.matched))
+            let health = (next.worst.is_none(), next.worst.map(health::severity));
+            (health, self.should_not_lead(next.replica), std::cmp::Reverse(next.matched))
         });
         successors
     }
@@ -87,6 +88,21 @@ impl ReplicaContext {
     pub(crate) fn healthier_successor(&self, own: Need) -> Option<Successor> {
         let is_healthier = |theirs: Need| health::severity(theirs) < health::severity(own);
         self.successors().into_iter().find(|next| next.worst.is_some_and(is_healthier))
+    }
+
+    /// Whether `muster_non_leaders` names it.
+    pub(crate) fn should_not_lead(&self, replica: u64) -> bool {
+        self.config().is_some_and(|config| config.conf.non_leaders().contains(&self.name_of(replica)))
+    }
+
+    /// Another controller whose disk has all rows, as far as it knows.
+    pub(crate) fn undamaged_peer(&self) -> Option<ReplicaRow> {
+        let is_damage = |problem: &Problem| matches!(problem.need(), Need::History | Need::Store);
+        let is_undamaged =
+            |peer: &Peer| self.peer_health.problems(peer.replica).is_some_and(|it| !it.iter().any(is_damage));
+        let leader = self.local.leadership().leader;
+        let peer = leader.into_iter().chain(self.peers()).find(is_undamaged)?;
+        self.local.read(|cluster| cluster.replicas.get(&peer.replica).cloned())
     }
 
     /// If this controller leads: hands leadership over to the best successor that accepts it. Returns which one.

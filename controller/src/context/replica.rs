@@ -9,6 +9,7 @@ use muster_proto::durable::ReplicaRow;
 use tokio::task::AbortHandle;
 use tokio::time::timeout;
 
+use super::repair_requests::RepairRequests;
 use crate::node_sessions::{
     ConfigHash, Greetings, HelloOrder, KeyTests, NodeHeartbeats, NodeSessions, Pace, Redirects,
 };
@@ -43,6 +44,7 @@ pub(crate) struct ReplicaContext {
     pub(crate) config_hash: ConfigHash,
     pub(crate) transport: Arc<PeerTransport>,
     pub(crate) peer_health: PeerHealth,
+    pub(crate) repairs: RepairRequests,
     pub(crate) filter_workers: WorkerPool,
     pub(crate) filter_memory: FilterMemory,
     pub(crate) buffer_workers: WorkerPool,
@@ -70,6 +72,7 @@ impl ReplicaContext {
             config_hash: ConfigHash::default(),
             transport,
             peer_health: PeerHealth::default(),
+            repairs: RepairRequests::default(),
             filter_workers: WorkerPool::default(),
             filter_memory: FilterMemory::default(),
             buffer_workers: WorkerPool::default(),

@@ -107,7 +107,17 @@ impl Plan {
 
     /// Creates the directory. Only SlurmUser can access it.
     pub(super) fn prepare_state_dir(&self) -> Result<()> {
-        let dir = &self.state_dir;
+        self.prepare_dir(&self.state_dir)
+    }
+
+    /// The same for the daily snapshots. SlurmUser may not be allowed to create their directory.
+    pub(super) fn prepare_snapshot_dir(&self) {
+        if let Err(why) = self.prepare_dir(&muster_controller::daily_snapshot_dir(&self.state_dir)) {
+            tracing::warn!("no daily snapshots can be saved: {why:#}");
+        }
+    }
+
+    fn prepare_dir(&self, dir: &std::path::Path) -> Result<()> {
         let at = || dir.display().to_string();
         fs::create_dir_all(dir).with_context(at)?;
         let flags = link_flags(dir) | OFlag::O_DIRECTORY.bits();

@@ -4,6 +4,7 @@
 
 use anyhow::{Context, Result};
 use muster_channel::EarlySignals;
+use muster_raft_store::StoreKind;
 
 use super::flags::{CommandLine, Flags, HELP, StoreAction};
 use super::plan::Plan;
@@ -72,9 +73,13 @@ fn start(flags: &Flags, plan: Plan, early: EarlySignals, ready: Option<&detach::
     log::open(flags, &plan.config).context("cannot open the log")?;
     plan.warnings.iter().for_each(|line| tracing::warn!("{line}"));
     plan.notes.iter().for_each(|line| tracing::info!("{line}"));
-    let record = StateRecord::check(&plan)?;
+    let record = StateRecord::open(&plan)?;
     let pid_file = pid_file::PidFile::write(flags, &plan.config);
-    plan.prepare_state_dir()?;
+    // Nothing is created where a disk is still to be mounted.
+    if !record.as_ref().is_some_and(StateRecord::had_store) || StoreKind::Disk(plan.state_dir.clone()).has_files() {
+        plan.prepare_state_dir()?;
+        plan.prepare_snapshot_dir();
+    }
     auth::prepare_run_folder(&plan);
     muster_channel::log::give_to(plan.user.uid.as_raw(), plan.user.gid.as_raw());
     plan.user.become_it()?;

@@ -52,15 +52,19 @@ pub(super) fn serve(
             tls.handshakes_on(Handle::current());
             muster_channel::spawn(tls.watch());
         }
+        let had_store = record.as_ref().is_some_and(StateRecord::had_store);
         let controller = Controller::start(
-            Settings { home, fallback, ..settings(&plan, raft, listings, history) },
+            Settings { home, fallback, had_store, ..settings(&plan, raft, listings, history) },
             platform,
             credentials,
             Arc::new(NameService::default()),
         )
         .await?;
-        protection.record_start(&auth::record(&plan));
-        super::address::record_ports(&plan.state_dir, plan.config.slurmctld_ports, plan.replica_port);
+        // Nothing is recorded where a disk is still to be mounted.
+        if StoreKind::Disk(plan.state_dir.clone()).has_files() {
+            protection.record_start(&auth::record(&plan));
+            super::address::record_ports(&plan.state_dir, plan.config.slurmctld_ports, plan.replica_port);
+        }
         controller.try_regularly(own_files);
         follow_signals(controller, record, &plan, early, ready).await
     });
@@ -89,6 +93,7 @@ fn settings(plan: &Plan, raft: Handle, listings: Handle, history: Handle) -> Set
         fence_agents: Arc::new(ProcessAgents),
         home: None,
         is_inside: muster_channel::inside_folder().is_some(),
+        had_store: false,
         own_uid: nix::unistd::geteuid().as_raw(),
         timers: plan.timers.clone(),
         raft_runtime: Some(raft),

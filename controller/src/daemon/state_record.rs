@@ -3,11 +3,11 @@
 //!
 //! May wait: it runs before the controller serves.
 
-use std::fs::{self, File, OpenOptions};
+use std::fs::{File, OpenOptions};
 use std::io::{Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use muster_channel::Home;
 use nix::fcntl::OFlag;
 
@@ -16,13 +16,14 @@ use super::plan::Plan;
 /// The open record. It is written after the process has become SlurmUser.
 pub(super) struct StateRecord {
     file: File,
+    recorded: String,
     text: String,
 }
 
 impl StateRecord {
-    /// Refuses an empty state directory if there is a record. `None`: no record is kept, because this controller is not
-    /// the host's own one, as in a demo, or because it cannot be written.
-    pub(super) fn check(plan: &Plan) -> Result<Option<Self>> {
+    /// `None`: no record is kept, because this controller is not the host's own one, as in a demo, or because it cannot
+    /// be written.
+    pub(super) fn open(plan: &Plan) -> Result<Option<Self>> {
         let home = Home::of_host();
         if plan.conf_path != home.slurm_conf() && !home.belongs_to(&plan.config.cluster_name) {
             return Ok(None);
@@ -39,21 +40,19 @@ impl StateRecord {
         };
         let mut recorded = String::new();
         file.read_to_string(&mut recorded)?;
-        let mut entries = fs::read_dir(&plan.state_dir).into_iter().flatten().flatten();
-        if !recorded.is_empty() && entries.all(|entry| entry.file_name() == "lost+found") {
-            bail!(
-                "{dir} is empty, but this controller had its state in {}. Is the disk mounted? If the state is lost for \
-                 good, remove {} and start again: the controller then joins as a new one",
-                recorded.trim_end(),
-                path.display()
-            );
-        }
-        let text = format!("{dir}\n");
-        Ok((recorded != text).then_some(Self { file, text }))
+        Ok(Some(Self { file, recorded, text: format!("{dir}\n") }))
+    }
+
+    /// Whether this host's controller has had a state.
+    pub(super) fn had_store(&self) -> bool {
+        !self.recorded.is_empty()
     }
 
     /// The controller has become a member.
     pub(super) fn write(mut self) {
+        if self.recorded == self.text {
+            return;
+        }
         let emptied = self.file.set_len(0).and_then(|()| std::io::Seek::rewind(&mut self.file));
         let written = emptied.and_then(|()| self.file.write_all(self.text.as_bytes()));
         if let Err(why) = written.and_then(|()| self.file.sync_all()) {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use muster_model::cluster::Leases;
 use muster_proto::durable;
-use muster_proto::wire::{Need, RpcStat};
+use muster_proto::wire::RpcStat;
 use muster_raft_store::{Metrics, Times};
 
 use super::findings::Findings;
@@ -173,17 +173,7 @@ fn troubles(controller: &ControllerContext) -> BTreeMap<String, u64> {
 fn problems(controller: &ControllerContext) -> Vec<(&'static str, u64)> {
     let found = controller.health.problems();
     let is_lacking = |need| u64::from(found.iter().any(|problem| problem.need() == need));
-    vec![
-        ("authentication", is_lacking(Need::Authentication)),
-        ("certificates", is_lacking(Need::Certificates)),
-        ("name_service", is_lacking(Need::NameService)),
-        ("disk", is_lacking(Need::Disk)),
-        ("memory", is_lacking(Need::Memory)),
-        ("clock", is_lacking(Need::Clock)),
-        ("site_programs", is_lacking(Need::SitePrograms)),
-        ("workers", is_lacking(Need::Workers)),
-        ("current_state", is_lacking(Need::CurrentState)),
-    ]
+    crate::services::health::NEED_NAMES.map(|(need, name)| (name, is_lacking(need))).to_vec()
 }
 
 fn whole_ms(duration: Duration) -> u64 {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::fmt::Error;
 
-use muster_fields::own::{automation, end_of_lease, node_findings};
-use muster_proto::durable::AutomaticRule;
+use muster_fields::own::{Status, automation, end_of_lease, node_findings};
+use muster_proto::durable::{AutomaticRule, ReplicaRow};
 use muster_proto::wire::{LeaseTerms, ReplicaList};
 use prometheus_client::metrics::MetricType;
 
@@ -17,6 +17,9 @@ use crate::views;
 pub(super) struct Findings {
     name: String,
     list: ReplicaList,
+    margin: Option<usize>,
+    /// For each controller that was repaired, the seconds since its last repair began.
+    repairs: BTreeMap<String, u64>,
     leases: Option<LeaseTerms>,
     peers: Vec<(String, bool)>,
     relayed_requests: BTreeMap<String, u64>,
@@ -24,9 +27,12 @@ pub(super) struct Findings {
 
 impl Findings {
     pub(super) fn take(controller: &ControllerContext, member: &ReplicaContext) -> Self {
+        let list = views::replicas(controller, member);
         Self {
             name: controller.name().to_owned(),
-            list: views::replicas(controller, member),
+            margin: if member.leads() { Status::new(controller.cluster(), Some(&list), &[]).margin() } else { None },
+            list,
+            repairs: repairs(member),
             leases: views::lease_terms(member),
             peers: views::peer_answers(member),
             relayed_requests: controller.counters.relayed(),
@@ -34,6 +40,12 @@ impl Findings {
     }
 
     pub(super) fn write(&self, page: &mut Page) -> Result<(), Error> {
+        let help = "How many more voters may fail before nothing can be changed; at the leader.";
+        page.gauge_if_known("muster_raft_margin", help, self.margin.map(|margin| margin as f64))?;
+        let repairs: Vec<_> =
+            self.repairs.iter().map(|(name, age_s)| ("replica", name.clone(), *age_s as f64)).collect();
+        let help = "Time since a controller has last set a damaged store aside. Label: replica.";
+        page.labelled("muster_repair_age_seconds", help, MetricType::Gauge, &repairs)?;
         self.of_links(page)?;
         self.of_outage(page)?;
         self.of_automation(page)
@@ -61,7 +73,7 @@ impl Findings {
             groups.push((labels, f64::from(finding.count)));
         }
         let help = "Nodes with a finding, at the leader; only while there is one. Labels: controller, peer, successor (always empty), and kind: \
-                    relayed, redirected, all_silent, timeout_stopped, port_unreached, fence_failed or frozen.";
+                    relayed, redirected, all_silent, timeout_stopped, port_unreached, fence_failed, fence_device_fails or frozen.";
         page.gauges("muster_node_findings", help, &groups)
     }
 
@@ -92,4 +104,10 @@ impl Findings {
             &waiting,
         )
     }
+}
+
+fn repairs(member: &ReplicaContext) -> BTreeMap<String, u64> {
+    let now_ms = member.now_ms();
+    let age = |row: &ReplicaRow| Some((row.name.clone(), now_ms.saturating_sub(row.repair?.began_ms) / 1_000));
+    member.local.read(|cluster| cluster.replicas.iter().filter_map(age).collect())
 }

@@ -30,6 +30,8 @@ pub(super) async fn serves(controller: &ControllerContext) -> Result<String, Str
     if !needed_by_jobs.into_iter().any(|key| controller.health.troubles.fails_trial(key)) {
         problems.retain(|problem| problem.need() != Need::SitePrograms);
     }
+    // Another controller answers a question about damaged rows.
+    problems.retain(|problem| problem.need() != Need::History);
     match worst(&problems) {
         Need::None => {}
         need => return Err(format!("cannot serve: {}", describe(need))),

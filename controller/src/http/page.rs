@@ -62,7 +62,7 @@ impl Figures {
         page.gauge("muster_failed", "1: this controller has failed, and is ending.", f64::from(u8::from(self.failed)))?;
         let problems: Vec<_> =
             self.problems.iter().map(|(need, lacking)| ("need", (*need).to_owned(), *lacking as f64)).collect();
-        let help = "1: this controller lacks authentication, certificates, name_service, disk, memory, clock, site_programs, workers or current_state.";
+        let help = "1: this controller lacks authentication, certificates, name_service, disk, memory, clock, site_programs, workers, current_state, store or history.";
         page.labelled("muster_health_problem", help, MetricType::Gauge, &problems)?;
         let troubles: Vec<_> =
             self.troubles.iter().map(|(subject, seconds)| ("subject", subject.clone(), *seconds as f64)).collect();

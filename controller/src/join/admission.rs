@@ -2,32 +2,45 @@
 
 use std::sync::Arc;
 
-use muster_proto::wire::Joined;
-use muster_raft_store::Identity;
+use muster_proto::wire::{Joined, Need};
+use muster_raft_store::{Compactions, Identity};
 
+use super::repair::report;
 use super::request::JoinRequest;
 use super::start_replica::start_replica;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::settings::VERSION;
 
 /// Asks until this controller is a member, because it was admitted or the cluster was founded here.
-pub(crate) async fn ask_until_member(controller: Arc<ControllerContext>) {
+pub(super) async fn ask_until_member(controller: &Arc<ControllerContext>) -> Arc<ReplicaContext> {
     let mut request = JoinRequest::new(controller.clone());
+    let predecessor = controller.store.borrow().predecessor.clone();
     loop {
+        if predecessor.is_some() {
+            let obstacle = request.refusal().unwrap_or("no leader has admitted the new one");
+            report(controller, Need::Store, "its store is set aside", obstacle);
+        }
         tokio::time::sleep(controller.settings.timers.ask_to_join).await;
-        if controller.member().is_some() {
-            return;
+        if let Some(member) = controller.member() {
+            return member;
         }
         let Some(joined) = request.send().await else { continue };
-        if let Err(why) = become_member(&controller, joined).await {
-            controller.fail(why);
-            return;
+        // A leader of the previous release does not compare the generations.
+        if predecessor.as_ref().is_some_and(|old| old.generation != joined.generation) {
+            continue;
+        }
+        match become_member(controller, joined).await {
+            Ok(member) => return member,
+            Err(why) => {
+                controller.fail(why);
+                return std::future::pending().await;
+            }
         }
     }
 }
 
 /// Reports the addresses and the version of this member, until the state has them.
-pub(crate) async fn update_address(controller: Arc<ControllerContext>, member: Arc<ReplicaContext>) {
+pub(super) async fn update_address(controller: &Arc<ControllerContext>, member: &ReplicaContext) {
     let mut request = JoinRequest::new(controller.clone());
     loop {
         let row = member.local.read(|cluster| cluster.replicas.get(&member.local.identity.replica).cloned());
@@ -42,10 +55,10 @@ pub(crate) async fn update_address(controller: Arc<ControllerContext>, member: A
     }
 }
 
-async fn become_member(controller: &Arc<ControllerContext>, joined: Joined) -> Result<(), String> {
+async fn become_member(controller: &Arc<ControllerContext>, joined: Joined) -> Result<Arc<ReplicaContext>, String> {
     let _joining = controller.joining.lock().await;
-    if controller.member().is_some() {
-        return Ok(());
+    if let Some(member) = controller.member() {
+        return Ok(member);
     }
     let cluster_id =
         joined.cluster_id[..].try_into().map_err(|_| "a leader answered without a cluster id".to_owned())?;
@@ -53,11 +66,12 @@ async fn become_member(controller: &Arc<ControllerContext>, joined: Joined) -> R
         cluster_id,
         generation: joined.generation,
         replica: joined.replica,
-        store_id: controller.store_id,
+        store_id: controller.store.borrow().id,
         name: controller.name().to_owned(),
     };
     tracing::info!(replica = joined.replica, name = controller.name(), "admitted to the cluster");
-    let member = start_replica(controller, identity).await.map_err(|why| why.to_string())?;
-    controller.set_member(member);
-    Ok(())
+    let member = start_replica(controller, identity, Compactions::On).await.map_err(|why| why.to_string())?;
+    controller.set_member(member.clone());
+    controller.health.clear_store_problem();
+    Ok(member)
 }

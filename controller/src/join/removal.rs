@@ -1,4 +1,4 @@
-//! A replica that was removed from the cluster ends its controller.
+//! A replica that was removed from the cluster ends its controller, unless that was for a repair.
 
 use std::sync::Arc;
 
@@ -6,8 +6,8 @@ use super::request::JoinRequest;
 use crate::context::{ControllerContext, ReplicaContext};
 
 /// Ends this controller once its replica was removed: the others no longer call it, and its store is never admitted again. The leader
-/// confirms the removal when the cluster works without this replica's vote.
-pub(super) async fn end_when_removed(controller: Arc<ControllerContext>, member: Arc<ReplicaContext>) {
+/// confirms the removal when the cluster works without this replica's vote. Returns only if the removal was for a repair.
+pub(super) async fn until_removed_for_repair(controller: &Arc<ControllerContext>, member: &ReplicaContext) {
     let own = member.local.identity.replica;
     let mut request = JoinRequest::new(controller.clone());
     let mut isolated = false;
@@ -20,13 +20,18 @@ pub(super) async fn end_when_removed(controller: Arc<ControllerContext>, member:
         isolated = retired || !is_member || member.local.leadership().leader.is_none();
         // After a restart the last known leader may be long gone. A replica that refuses this one knows more.
         let refused = member.transport.take_refused();
-        if ((before && isolated) || refused) && request.send().await.is_some_and(|joined| joined.retired) {
+        if ((before && isolated) || refused)
+            && let Some(joined) = request.send().await.filter(|joined| joined.retired)
+        {
+            if joined.is_for_repair {
+                return;
+            }
             let name = controller.name();
             controller.fail(format!(
                 "controller {name} was removed from the cluster, and its store is not admitted again: to add {name} again, empty its \
                  directory under StateSaveLocation, remove /var/lib/muster/controller.state, and start it"
             ));
-            return;
+            return std::future::pending().await;
         }
     }
 }

@@ -1,4 +1,5 @@
-//! The request to join, which is sent to the leader: to be admitted, or to report a new address or version.
+//! The request to join, which is sent to the leader: to be admitted, to report a new address or version, or to be
+//! removed for a repair.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -8,6 +9,7 @@ use std::time::Duration;
 use muster_channel::{MESSAGE_BYTES_MAX, dial, seal};
 use muster_dialect::errno;
 use muster_model::cluster::Cluster;
+use muster_proto::durable::StoreDamage;
 use muster_proto::wire::controller_client::ControllerClient;
 use muster_proto::wire::{Claim, JoinCluster, Joined, NotLeader, Reply, Request, reply, request};
 use prost::Message;
@@ -27,16 +29,29 @@ pub(super) struct JoinRequest {
     controller: Arc<ControllerContext>,
     /// The last refusal that was logged. The request may be repeated every second for days.
     logged: String,
+    /// Whether a controller has refused the last request.
+    was_refused: bool,
+    damage: StoreDamage,
 }
 
 impl JoinRequest {
     pub(super) fn new(controller: Arc<ControllerContext>) -> Self {
-        Self { controller, logged: String::new() }
+        Self::for_repair(controller, StoreDamage::None)
+    }
+
+    pub(super) fn for_repair(controller: Arc<ControllerContext>, damage: StoreDamage) -> Self {
+        Self { controller, logged: String::new(), was_refused: false, damage }
+    }
+
+    /// Why the last request was refused, if it was.
+    pub(super) fn refusal(&self) -> Option<&str> {
+        self.was_refused.then_some(&self.logged)
     }
 
     /// The answer of the first leader that is found. If the leader says that this program is too old, the controller ends: it cannot be
     /// admitted before it is upgraded.
     pub(super) async fn send(&mut self) -> Option<Joined> {
+        self.was_refused = false;
         for address in self.addresses() {
             if let ControlFlow::Break(joined) = self.send_to(address).await {
                 return joined;
@@ -80,6 +95,7 @@ impl JoinRequest {
                     return ControlFlow::Break(None);
                 }
                 reply::Body::Failure(failure) => {
+                    self.was_refused = true;
                     if self.logged != failure.message {
                         tracing::warn!(address, why = failure.message, "not admitted");
                         self.logged = failure.message;
@@ -95,10 +111,17 @@ impl JoinRequest {
     async fn ask(&self, address: &str) -> Option<reply::Body> {
         let controller = &self.controller;
         let id = controller.platform.random.id().to_vec();
+        let store = controller.store.borrow().clone();
+        // The cluster and the generation that this store belongs to, or has to join.
+        let bound_to = store.identity.as_ref().or(store.predecessor.as_ref());
+        let predecessor = store.predecessor.as_ref().filter(|_| store.identity.is_none());
         let join = JoinCluster {
+            damage: self.damage.into(),
+            predecessor: predecessor.map_or(0, |old| old.replica),
+            generation: bound_to.map_or(0, |identity| identity.generation),
             name: controller.name().to_owned(),
             address: controller.replica_address.clone(),
-            store_id: controller.store_id.to_vec().into(),
+            store_id: store.id.to_vec().into(),
             client_address: controller.client_address.clone(),
             feature_level: controller.settings.feature_level(),
             version: VERSION.to_owned(),
@@ -111,7 +134,7 @@ impl JoinRequest {
             body: Some(request::Body::JoinCluster(join)),
             ..Request::default()
         };
-        let cluster_id = controller.member().map(|member| member.local.identity.cluster_id.to_vec().into());
+        let cluster_id = bound_to.map(|identity| identity.cluster_id.to_vec().into());
         let claim = Claim {
             cluster: controller.cluster().to_owned(),
             // A member only asks its own cluster. Another one of the same name could admit it as a different replica.

@@ -6,11 +6,10 @@ use std::time::Duration;
 use muster_channel::outside::Lane;
 use muster_model::cluster::Event;
 use muster_proto::wire::Need;
-use muster_raft_store::{Identity, Notification, OpenError, Options, Replica, StoreKind, Transport};
+use muster_raft_store::{Compactions, Identity, Notification, OpenError, Options, Replica, StoreKind, Transport};
 use tokio::runtime::Handle;
 use tokio::time::sleep;
 
-use super::removal::end_when_removed;
 use super::state_check::follow_state_check;
 use super::superseded::end_when_superseded;
 use super::trust::follow_trust;
@@ -32,8 +31,9 @@ const CONFIG_COPY_MAX: Duration = Duration::from_secs(30);
 pub(crate) async fn start_replica(
     controller: &Arc<ControllerContext>,
     identity: Identity,
+    compactions: Compactions,
 ) -> Result<Arc<ReplicaContext>, OpenError> {
-    let member = open_replica(controller, identity).await?;
+    let member = open_replica(controller, identity, compactions).await?;
     let mut claims = member.transport.newer_generation.subscribe();
     // A peer may have answered while the replica was opened.
     if !claims.borrow().request.is_empty() {
@@ -48,6 +48,7 @@ pub(crate) async fn start_replica(
 pub(crate) async fn open_replica(
     controller: &Arc<ControllerContext>,
     identity: Identity,
+    compactions: Compactions,
 ) -> Result<Arc<ReplicaContext>, OpenError> {
     let transport = PeerTransport::new(
         controller.platform.clone(),
@@ -59,7 +60,8 @@ pub(crate) async fn open_replica(
         controller.settings.replica_addresses.clone(),
     );
     let raft_transport: Arc<dyn Transport> = Arc::new(RaftTransport(transport.clone()));
-    let replica = Replica::open(options(controller), identity.clone(), raft_transport).await?;
+    let replica =
+        Replica::open(Options { compactions, ..options(controller) }, identity.clone(), raft_transport).await?;
     if let Some(raft) = &controller.settings.raft_runtime {
         // Only now, because the threads that apply and write the log inherit the priority of the one that starts them.
         raft.spawn(async { priority::raise_for_raft() });
@@ -86,7 +88,6 @@ fn start_tasks(controller: &Arc<ControllerContext>, member: &Arc<ReplicaContext>
     member.spawn(logging::log_audit(member.clone(), controller.boot_ms()));
     member.spawn(logging::follow_verbosity(member.clone()));
     member.spawn(leader::run(controller.clone(), member.clone()));
-    member.spawn(end_when_removed(controller.clone(), member.clone()));
     member.spawn(follow_trust(controller.clone(), member.clone()));
     if let Some(raft) = &controller.settings.raft_runtime {
         let watchdog = raft.spawn(watch_workers(controller.clone(), member.clone(), Handle::current()));
@@ -109,9 +110,12 @@ fn options(controller: &ControllerContext) -> Options {
     }
 }
 
+/// After a wrong checksum the controller only closes its store.
 async fn watch_failure(controller: Arc<ControllerContext>, member: Arc<ReplicaContext>) {
-    let why = member.local.replica.failed().await;
-    controller.fail(why);
+    let failure = member.local.replica.failed().await;
+    if !failure.is_wrong_checksum {
+        controller.fail(failure.why);
+    }
 }
 
 async fn ask_peer_health(controller: Arc<ControllerContext>, member: Arc<ReplicaContext>) {

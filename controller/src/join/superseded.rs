@@ -38,7 +38,7 @@ pub(super) async fn end_when_superseded(
 /// Why the replica of this store must not run. A recovery gives a store a generation above that of the marker.
 ///
 /// Blocks: it reads the marker.
-pub(crate) fn is_superseded(store: &StoreKind, identity: &Identity) -> Option<String> {
+pub(super) fn is_superseded(store: &StoreKind, identity: &Identity) -> Option<String> {
     let StoreKind::Disk(directory) = store else { return None };
     let marker = directory.join(MARKER);
     let newer = match read_marker(&marker) {

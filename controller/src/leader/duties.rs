@@ -13,9 +13,9 @@ use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
 use super::term::Term;
 use super::{
-    buffers, calls, crontabs, dispatch, feed, fence, follow_limits, give_way, hangs, idle_gpus, inactive, job_log,
-    key_samples, liveness, membership, moves, old_history, outbox, ports, readings, reservation_programs, retention,
-    schedule, silence, standby, state_check, summon, time, timers, work,
+    buffers, calls, crontabs, dispatch, feed, fence, fence_probes, follow_limits, give_way, hangs, idle_gpus, inactive,
+    job_log, key_samples, liveness, membership, moves, old_history, outbox, ports, readings, replica_health,
+    reservation_programs, retention, schedule, silence, standby, state_check, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -96,6 +96,12 @@ async fn lead(term: &Term, recorded: &mut u64, standing: Standing) {
 /// The entry of the audit for a change of the leader, whatever has caused it.
 async fn record_election(term: &Term) {
     let said = Description::of("lead").field("controller", term.controller.name()).field("term", term.number);
+    let cause = match term.number {
+        number if term.member.local.replica.was_handed(number) => "handover",
+        1 => "init",
+        _ => "loss",
+    };
+    let said = said.field("after", cause);
     let _ = term.member.proposer.enqueue(leader_command(Body::RecordAudit(said.record(0, "")))).await;
 }
 
@@ -132,5 +138,7 @@ fn start(term: &Term, standing: Standing) -> JoinSet<()> {
     duties.spawn(work::run(term.clone()).boxed());
     duties.spawn(membership::run(term.clone()).boxed());
     duties.spawn(give_way::run(term.clone()).boxed());
+    duties.spawn(replica_health::run(term.clone()).boxed());
+    duties.spawn(fence_probes::run(term.clone()).boxed());
     duties
 }

@@ -154,7 +154,7 @@ async fn make_call(term: &Term, began: Instant, fence: u64, call: u32) -> bool {
     if term.member.local.replica.read_index().await.is_err() || !term.is_current() {
         return false;
     }
-    let FenceResult { off, word } = power_off(term, &row, until).await;
+    let FenceResult { off, word, .. } = power_off(term, &row, until).await;
     if off {
         tracing::warn!(node = row.node_name, level = row.level, word, "a node was fenced");
     } else {

@@ -19,7 +19,11 @@ pub(super) async fn power_off(term: &Term, row: &FenceRow, until: Instant) -> Fe
         return FenceLevel::new(&*term.controller.settings.fence_agents, config.as_deref(), row).power_off(until).await;
     }
     let request = CallFenceAgents { fence: row.fence, call: row.call, ..CallFenceAgents::default() };
-    let silent = || FenceResult { off: false, word: format!("{} did not answer", term.member.name_of(row.caller)) };
+    let silent = || FenceResult {
+        off: false,
+        word: format!("{} did not answer", term.member.name_of(row.caller)),
+        ..FenceResult::default()
+    };
     ask_caller(term, row, request, until).await.unwrap_or_else(silent)
 }
 

@@ -30,7 +30,7 @@ pub(crate) async fn follow_leadership(controller: Arc<ControllerContext>, mut st
         tokio::select! {
             biased;
             _ = stop.wait_for(|stops| *stops) => {}
-            () = until_deposed(&member) => {}
+            _ = controller.while_member(&member, until_deposed(&member)) => {}
             () = controller.health.state_check.until_outdated() => {}
         }
         controller.run_program_of(ProgramKind::PrimaryOff, &[], RUN_MAX).await;
@@ -38,7 +38,15 @@ pub(crate) async fn follow_leadership(controller: Arc<ControllerContext>, mut st
 }
 
 async fn until_leading(controller: &ControllerContext) -> Arc<ReplicaContext> {
-    let member = controller.until_member().await;
+    loop {
+        let member = controller.until_member().await;
+        if controller.while_member(&member, until_it_leads(controller, &member)).await.is_some() {
+            return member;
+        }
+    }
+}
+
+async fn until_it_leads(controller: &ControllerContext, member: &ReplicaContext) {
     let mut changes = member.local.leadership_changes();
     loop {
         if changes.wait_for(|now| now.leads()).await.is_err() {
@@ -49,7 +57,7 @@ async fn until_leading(controller: &ControllerContext) -> Arc<ReplicaContext> {
         let is_current = controller.health.state_check.result().await == StateStatus::Current;
         // Only after the read does the state have the version in force, which names the programs.
         if is_current && member.local.replica.read_index().await.is_ok() && member.leads() {
-            return member;
+            return;
         }
         tokio::time::sleep(controller.settings.timers.look_again).await;
     }

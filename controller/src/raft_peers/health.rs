@@ -38,6 +38,12 @@ impl PeerHealth {
         (at.elapsed() <= FRESH).then(|| report.problems.clone())
     }
 
+    /// Whether a leader has recently reported that `replica` has lost entries, and had acknowledged one after `last_index`.
+    pub(crate) fn reports_loss(&self, replica: u64, last_index: u64) -> bool {
+        let is_lost = |report: &HealthReport| report.distrusted.get(&replica).is_some_and(|index| *index > last_index);
+        self.reports().last.values().any(|(at, report)| at.elapsed() <= FRESH && is_lost(report))
+    }
+
     /// For each replica that was asked, whether it has answered the last question.
     pub(crate) fn answered(&self) -> BTreeMap<u64, bool> {
         self.reports().answered.clone()

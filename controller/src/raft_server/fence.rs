@@ -14,7 +14,7 @@ use muster_proto::wire::{CallFenceAgents, FenceResult, MonotonicTime};
 use tokio::time::Instant;
 
 use crate::context::{ControllerContext, ReplicaContext};
-use crate::services::fence_agents::FenceLevel;
+use crate::services::fence_agents::{FenceLevel, probe};
 
 /// See the module.
 pub(super) struct FenceCaller {
@@ -36,7 +36,12 @@ impl FenceCaller {
 
     /// No agent is at work for this request when this returns.
     pub(super) async fn call(&self, member: &ReplicaContext, request: &CallFenceAgents) -> FenceResult {
-        let failed = |why: &str| FenceResult { off: false, word: why.to_owned() };
+        let failed = |why: &str| FenceResult { off: false, word: why.to_owned(), ..FenceResult::default() };
+        if !request.probed_node.is_empty() {
+            let device = member.local.read(|it| it.fence_device(&request.probed_node, &request.probed_device).cloned());
+            let Some(device) = device else { return failed("this controller does not know the device") };
+            return probe(&*self.controller.settings.fence_agents, &request.probed_node, &device).await;
+        }
         let Some(until) = request.until.as_ref().and_then(|time| self.instant_of(time)) else {
             return failed("the controller has restarted");
         };

@@ -8,7 +8,7 @@ use futures::stream::BoxStream;
 use muster_channel::tls::Role;
 use muster_channel::{Holder, Peer};
 use muster_dialect::errno;
-use muster_model::cluster::Cluster;
+use muster_model::cluster::{Cluster, Feature};
 use muster_proto::wire::replica_server::Replica;
 use muster_proto::wire::{CallFenceAgents, Failure, HealthReport, OpenReplica, RaftFrame, ReplicaOpened, Signed};
 use muster_raft_store::RaftKind;
@@ -95,7 +95,9 @@ impl RaftServer {
             let (problems, wall_ms) = (self.controller.health.problems(), (self.controller.platform.wall_ms)());
             let is_state_unconfirmed = self.controller.health.state_check.status() != StateStatus::Current;
             let redirected_ms = member.redirects.recent_ms();
-            return Ok(HealthReport { problems, wall_ms, is_state_unconfirmed, redirected_ms }.encode_to_vec().into());
+            let distrusted = to_be_repaired(&member).into_iter().collect();
+            let report = HealthReport { problems, wall_ms, is_state_unconfirmed, redirected_ms, distrusted };
+            return Ok(report.encode_to_vec().into());
         }
         if frame.kind == frame::MONOTONIC_CLOCK {
             return Ok(self.fence_caller.now().encode_to_vec().into());
@@ -152,6 +154,14 @@ impl Drop for Exchange {
             member.local.replica.on_connection_closed(*from);
         }
     }
+}
+
+/// The replicas that this leader distrusts, if the cluster works without them. They then give up their vote.
+fn to_be_repaired(member: &ReplicaContext) -> Vec<(u64, u64)> {
+    let distrusted = member.local.replica.losses();
+    // The state is locked last: this runs on Raft's thread.
+    let is_due = !distrusted.is_empty() && member.leads() && member.local.read(|cluster| cluster.has(Feature::Repairs));
+    if is_due { distrusted } else { Vec::new() }
 }
 
 /// The id that the sender claims, for the log.

@@ -50,6 +50,7 @@ async fn search(local: &LocalReplica, only: Option<u32>, request: &ListAudit) ->
 fn matches(row: &AuditRow, only: Option<u32>, request: &ListAudit) -> bool {
     let is_named = row.uid().is_some_and(|uid| request.users.binary_search(&uid).is_ok());
     (only.is_none() || only == row.uid())
+        && row.is_among(&request.kinds)
         && (request.users.is_empty() || is_named)
         && (request.jobs.is_empty() || request.jobs.iter().any(|id| array::contains(&row.jobs, *id)))
 }

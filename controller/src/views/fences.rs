@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::conf::{FenceDevice, Proof};
 use muster_dialect::hostlist;
-use muster_model::cluster::{Cluster, Node};
-use muster_proto::wire::{FenceList, ListFences};
+use muster_model::cluster::{Cluster, Node, ProbedDevice};
+use muster_proto::wire::{FailingDevice, FenceList, ListFences};
 
 use crate::context::ReplicaContext;
 use crate::request::{Caller, Refusal};
@@ -37,8 +37,21 @@ pub(crate) fn fences(member: &ReplicaContext, caller: &Caller, request: &ListFen
             witnesses: witnesses_of_lost(cluster),
             lost: folded(&cluster.unproven().collect::<Vec<_>>()),
             started: u32::try_from(cluster.fences_started()).unwrap_or(u32::MAX),
+            failing: cluster.failing_fence_devices().iter().map(failing).collect(),
+            are_probes_paused: cluster.are_fence_probes_paused(now_ms),
         }
     }))
+}
+
+fn failing(probed: &ProbedDevice<'_>) -> FailingDevice {
+    let probe = probed.probe.cloned().unwrap_or_default();
+    FailingDevice {
+        node: probed.node.name().to_owned(),
+        level: probed.device.level,
+        agent: probed.device.agent.clone(),
+        error: probe.error,
+        is_distrusted: probe.is_distrusted,
+    }
 }
 
 fn witnesses_of_lost(cluster: &Cluster) -> BTreeMap<String, String> {

@@ -81,7 +81,7 @@ pub(crate) use power::power_rules;
 pub(crate) use priorities::priorities;
 pub(crate) use records::records;
 pub(crate) use removed_nodes::removed_nodes_warning;
-pub(crate) use replicas::{peer_answers, replicas, replicas_for};
+pub(crate) use replicas::{peer_answers, removed_controllers, replicas, replicas_for};
 pub(crate) use report::report;
 pub(crate) use reservation::{info as reservation_info, licenses, reservations};
 pub(crate) use script::{own_environment, script};

@@ -50,6 +50,7 @@ pub(crate) fn node_findings(controller: &ControllerContext, member: &ReplicaCont
         findings.push(finding(Kind::Frozen, &names(&|node| may_be_frozen(member, node)), ""));
     }
     findings.extend(failed_fences(member));
+    findings.push(failing_devices(member));
     findings.retain(|finding| finding.count > 0);
     findings
 }
@@ -63,11 +64,23 @@ pub(crate) fn too_old_nodes(member: &ReplicaContext) -> Vec<String> {
     })
 }
 
+/// The nodes whose probe has failed, and those whose open fence has failed at every controller.
+fn failing_devices(member: &ReplicaContext) -> NodeFinding {
+    member.local.read(|cluster| {
+        let unfenced = cluster.fences.open().filter(|row| row.rounds > 0 && row.off_ms == 0);
+        let mut names: BTreeSet<&str> = unfenced.map(|row| row.node_name.as_str()).collect();
+        names.extend(cluster.failing_fence_devices().iter().map(|it| it.node.name()));
+        finding(Kind::FenceDeviceFails, &Vec::from_iter(names), "")
+    })
+}
+
+/// A failure at one controller blames its link only if another controller has switched the node off.
 fn failed_fences(member: &ReplicaContext) -> Vec<NodeFinding> {
     let since_ms = member.now_ms().saturating_sub(FAILED_FENCE_TOLD_MS);
     let mut nodes_by_caller: BTreeMap<u64, BTreeSet<String>> = BTreeMap::new();
     member.local.read(|cluster| {
-        for row in cluster.fences.iter().filter(|row| row.ended_ms == 0 || row.ended_ms > since_ms) {
+        for row in cluster.fences.iter().filter(|row| row.off_ms != 0 && (row.ended_ms == 0 || row.ended_ms > since_ms))
+        {
             for caller in &row.failed_callers {
                 nodes_by_caller.entry(*caller).or_default().insert(row.node_name.clone());
             }

@@ -40,6 +40,18 @@ pub(crate) fn peer_answers(member: &ReplicaContext) -> Vec<(String, bool)> {
     answers
 }
 
+/// The configured controllers that have had a replica, have none now, and are not being repaired.
+pub(crate) fn removed_controllers(member: &ReplicaContext) -> Vec<String> {
+    let Some(config) = member.config() else { return Vec::new() };
+    member.local.read(|cluster| {
+        let is_removed = |name: &&String| {
+            let newest = cluster.replicas.iter().rfind(|row| row.name == **name);
+            newest.is_some_and(|row| row.retired && !cluster.awaits_successor(row))
+        };
+        config.conf.slurmctld_hosts.iter().map(|host| &host.name).filter(is_removed).cloned().collect()
+    })
+}
+
 pub(crate) fn replicas(controller: &ControllerContext, member: &ReplicaContext) -> ReplicaList {
     let local = &member.local;
     let (mut rows, meta) = local.read(|cluster| {

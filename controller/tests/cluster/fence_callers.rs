@@ -119,7 +119,13 @@ async fn a_late_request_switches_nothing_off() {
     let later = MonotonicTime { ms: now.ms + 600_000, ..now.clone() };
     let switches_off = async |call, until: &MonotonicTime| {
         let before = orders.lock().unwrap().len();
-        let request = CallFenceAgents { fence: 1, call, power_on: false, until: Some(until.clone()) };
+        let request = CallFenceAgents {
+            fence: 1,
+            call,
+            power_on: false,
+            until: Some(until.clone()),
+            ..CallFenceAgents::default()
+        };
         let result = FenceResult::decode(ask(&controller, FENCE, request.encode_to_vec()).await).unwrap();
         assert_eq!(orders.lock().unwrap().len() - before, usize::from(result.off));
         result.off

@@ -88,6 +88,7 @@ pub(crate) fn settings(name: &str, disk: &MemoryDisk, controllers: Vec<String>) 
         feature_level_max: None,
         try_start: None,
         is_inside: false,
+        had_store: false,
         fallback: None,
     }
 }

@@ -3,7 +3,41 @@
 use crate::durable::{AuditRow, Channel};
 use crate::refusal::sentence;
 
+/// The kinds of entries that `muster audit --kind` selects.
+pub const AUDIT_KINDS: [&str; 5] = ["controllers", "automatic", "admins", "users", "work"];
+
+const ACTIONS_OF_CONTROLLERS: [&str; 9] = [
+    "lead",
+    "restore",
+    "admit-replica",
+    "remove-replica",
+    "lose-replica",
+    "sick-replica",
+    "return-replica",
+    "repair-replica",
+    "repaired-replica",
+];
+const ACTIONS_OF_WORK: [&str; 4] = ["submit", "create-step", "signal-step", "end-allocation"];
+
 impl AuditRow {
+    /// One of [`AUDIT_KINDS`].
+    pub fn kind(&self) -> &'static str {
+        let action = self.action.as_str();
+        let is_admin = self.origin.as_ref().is_some_and(|origin| origin.admin || origin.uid == 0);
+        match self.uid() {
+            _ if ACTIONS_OF_CONTROLLERS.contains(&action) => "controllers",
+            None => "automatic",
+            Some(_) if ACTIONS_OF_WORK.contains(&action) => "work",
+            Some(_) if is_admin => "admins",
+            Some(_) => "users",
+        }
+    }
+
+    /// Whether it has one of these kinds. An empty list selects all.
+    pub fn is_among(&self, kinds: &[String]) -> bool {
+        kinds.is_empty() || kinds.iter().any(|kind| kind == self.kind())
+    }
+
     /// The user who sent the request. `None`: the leader or a node acted by itself.
     pub fn uid(&self) -> Option<u32> {
         let origin = self.origin.as_ref()?;

@@ -24,7 +24,7 @@ pub mod mpi;
 pub mod profile;
 mod trust;
 
-mod audit;
+pub mod audit;
 mod automation;
 mod interruption;
 mod job_text;

@@ -45,6 +45,8 @@ features! {
     RestoreGivesNothingBack = 15, "A restore voids the older join tokens, and holds the entries of crontabs.";
     SameDefaults = 15, "All clusters have the same defaults for `ScronParameters`, `ProctrackType`, `suspend_grace_time` and `muster_admin_hosts`.";
     RanksOfEveryStep = 15, "The ranks of a step follow the topology even if its request does not ask for that.";
+    Repairs = 15, "A controller with a damaged or reverted store replaces it, and the audit records the health of controllers.";
+    FenceProbes = 15, "Fence devices are asked for their state each day, and a fence operation keeps the error of its agents.";
 }
 
 impl Feature {

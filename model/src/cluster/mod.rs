@@ -57,11 +57,14 @@ pub use commands::plan::commit::{PLACEMENTS_MAX, PREEMPTS_MAX, WAITING_JOBS_MAX}
 pub use commands::plan::moves::MOVES_MAX;
 pub use commands::plan::preempt::VICTIMS_MAX;
 pub use commands::plan::turns::TURNS_MAX;
+pub use commands::site::replicas::REPLICAS_MAX;
 pub use commands::step::layout::TASKS_ON_NODE_MAX;
 pub use duties::buffers::STAGED_AHEAD_MAX;
 pub use duties::dispatch;
 pub use duties::due::DUE_MAX;
+pub use duties::fence_probes::{ProbedDevice, device_id};
 pub use duties::fences::FenceDuty;
+pub use duties::repairs::RepairObstacle;
 pub use feature::Feature;
 pub use level::{FEATURE_LEVEL_MAX, FEATURE_LEVEL_MIN};
 pub use lifecycle::automation::stall::{Stall, Stalls};

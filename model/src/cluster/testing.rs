@@ -112,6 +112,7 @@ impl Scene {
     pub(crate) fn add_file(&mut self, name: &str, text: &str) {
         let mut files = self.cluster.config().unwrap().files.clone();
         let path = format!("{}{name}", muster_dialect::conf::directory_of(files.root()));
+        files.files.retain(|file| file.path != path);
         files.files.push(ConfigFile { path, text: text.to_owned() });
         let outcome = self.client(0, Body::ApplyConfig(ApplyConfig { files: Some(files), ..ApplyConfig::default() }));
         assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");

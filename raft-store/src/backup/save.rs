@@ -1,5 +1,7 @@
 //! Takes a snapshot of a running replica, as the bytes of a file.
 
+use std::sync::{Arc, OnceLock};
+
 use bytes::Bytes;
 use futures::stream::{self, BoxStream, StreamExt};
 use openraft::async_runtime::WatchReceiver;
@@ -7,7 +9,6 @@ use openraft::async_runtime::WatchReceiver;
 use super::file::{MAGIC, framed};
 use crate::encoding::Position;
 use crate::errors::ReadError;
-use crate::fault::Fault;
 use crate::raft::{SnapshotData, chunks};
 use crate::replica::Replica;
 
@@ -20,18 +21,18 @@ pub struct SavedSnapshot {
     /// The bytes of the file, in pieces of about 1 MiB at most. If the stream ends early, the file has no end, and is
     /// refused later.
     pub bytes: BoxStream<'static, Bytes>,
-    fault: Fault,
+    read_error: Arc<OnceLock<String>>,
 }
 
 impl SavedSnapshot {
-    /// Whether `bytes` may have ended early, because the replica has failed.
-    pub fn was_cut(&self) -> bool {
-        self.fault.why().is_some()
+    /// The error of the read at which `bytes` has ended early.
+    pub fn read_error(&self) -> Option<&str> {
+        self.read_error.get().map(String::as_str)
     }
 }
 
 impl Replica {
-    /// Takes a snapshot of the state that this replica has applied.
+    /// Takes a snapshot of the state that this replica has applied. A read that fails does not end the replica.
     ///
     /// # Errors
     /// Nothing was applied yet, or the rows cannot be read.
@@ -42,9 +43,14 @@ impl Replica {
         };
         let vote = self.inner.raft.metrics().borrow_watched().vote;
         let Position { term, index } = view.applied.at;
-        let chunks = chunks(view, &vote, &self.inner.identity, self.inner.fault.clone());
+        let (fault, read_error) = (self.inner.fault.clone(), Arc::new(OnceLock::new()));
+        let reported = read_error.clone();
+        let chunks = chunks(view, &vote, &self.inner.identity, move |error| {
+            fault.note_row_damage(&error);
+            reported.get_or_init(|| error.to_string());
+        });
         let magic = stream::once(std::future::ready(Bytes::from_static(MAGIC)));
         let bytes = magic.chain(chunks.map(|chunk| framed(&chunk))).boxed();
-        Ok(SavedSnapshot { index, term, bytes, fault: self.inner.fault.clone() })
+        Ok(SavedSnapshot { index, term, bytes, read_error })
     }
 }

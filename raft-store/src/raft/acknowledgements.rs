@@ -69,11 +69,11 @@ impl PeerAcknowledgements {
         self.peers().get(&peer).is_some_and(|known| known.vote == *vote && known.lost_entries)
     }
 
-    /// The peers that do not count in the leadership of `term`.
-    pub(crate) fn distrusted(&self, term: u64) -> Vec<u64> {
+    /// The peers that do not count in the leadership of `term`, and the last index that each has acknowledged.
+    pub(crate) fn distrusted(&self, term: u64) -> Vec<(u64, u64)> {
         let peers = self.peers();
         let of_term = peers.iter().filter(|(_, known)| known.lost_entries && known.vote.leader_id.term == term);
-        of_term.map(|(peer, _)| *peer).collect()
+        of_term.map(|(peer, known)| (*peer, known.up_to.map_or(0, |id| id.index))).collect()
     }
 }
 
@@ -97,7 +97,8 @@ mod tests {
         assert!(known.note_missing(2, &vote, id(2, 7), before), "the first evidence");
         assert!(!known.note_missing(2, &vote, id(2, 7), before), "known already");
         assert!(known.is_distrusted(2, &vote) && !known.is_distrusted(3, &vote));
-        assert_eq!((known.distrusted(3), known.distrusted(4)), (vec![2], vec![]));
+        assert_eq!(known.distrusted(3), [(2, known.up_to(2, &vote).unwrap().index)]);
+        assert_eq!(known.distrusted(4), []);
         let later = Vote::new_committed(4, 1);
         assert!(!known.is_distrusted(2, &later) && known.up_to(2, &later).is_none());
         known.note(2, &later, Some(id(2, 5)));

@@ -16,13 +16,14 @@ use tokio::time::Instant;
 
 use super::convert::{decode_entry, encode_entry, log_id, position, vote, vote_record};
 use super::read_ahead::without_commands;
+use super::stored_log::StoredLog;
 use super::{Entry, LogId, Types, Vote};
 use crate::appender::{Appender, Effect, Work};
 use crate::current_rows::CurrentRows;
-use crate::encoding::{Position, VoteRecord};
+use crate::encoding::Position;
 use crate::errors::OpenError;
-use crate::fault::Fault;
-use crate::store::{Fact, LogFiles, LogOp, Store, Watermark, failure};
+use crate::fault::{Fault, WRONG_CHECKSUM};
+use crate::store::{Fact, LogFiles, LogOp, Store, failure};
 
 /// Durable entries that stay in memory for replication and apply.
 const RECENT_ENTRIES_MAX: usize = 16_384;
@@ -36,6 +37,7 @@ pub(crate) struct Log {
     files: Arc<dyn LogFiles>,
     appender: Appender,
     rows: CurrentRows,
+    fault: Fault,
     memory: Mutex<Memory>,
 }
 
@@ -83,10 +85,6 @@ impl Memory {
     }
 }
 
-fn fact<T: Message + Default>(files: &dyn LogFiles, fact: Fact) -> io::Result<Option<T>> {
-    files.fact(fact)?.map(|bytes| T::decode(&bytes[..])).transpose().map_err(failure)
-}
-
 impl Log {
     /// Reads the log, checks it against the watermark, and starts the appender. An earlier process may have ended
     /// before it synced its last entries. So they are synced here, before the new watermark includes them.
@@ -99,7 +97,7 @@ impl Log {
         let appender = files
             .sync()
             .and_then(|()| files.set_watermark(&mark))
-            .and_then(|()| Appender::start(files.clone(), mark, fault, store.blocks()))
+            .and_then(|()| Appender::start(files.clone(), mark, fault.clone(), store.blocks()))
             .map_err(io_error)?;
         let memory = Memory {
             last: stored.end().map(log_id),
@@ -110,7 +108,7 @@ impl Log {
             recent: BTreeMap::new(),
             recent_bytes: 0,
         };
-        Ok(Log { files, appender, rows, memory: Mutex::new(memory) })
+        Ok(Log { files, appender, rows, fault, memory: Mutex::new(memory) })
     }
 
     fn memory(&self) -> MutexGuard<'_, Memory> {
@@ -158,7 +156,12 @@ impl Log {
             Ok(entries) => return Ok(entries),
             Err(recent_from) => recent_from,
         };
-        let records = self.files.read(from, to.min(recent_from), bytes_max)?;
+        let records = self.files.read(from, to.min(recent_from), bytes_max).inspect_err(|error| {
+            // openraft ends too, but its error no longer has the kind.
+            if error.kind() == WRONG_CHECKSUM {
+                self.fault.set_error("log", error);
+            }
+        })?;
         if records.is_empty() && recent_from < to {
             // The log begins after `from`.
             return Ok(self.memory().read_recent(recent_from, to, bytes_max).unwrap_or_default());
@@ -184,61 +187,6 @@ impl Memory {
             entries.push(recent.entry.clone());
         }
         Ok(entries)
-    }
-}
-
-/// The contents of the files at the start.
-struct StoredLog {
-    last: Option<Position>,
-    purged: Option<Position>,
-    vote: Option<VoteRecord>,
-    committed: Option<Position>,
-    mark: Option<Watermark>,
-}
-
-impl StoredLog {
-    fn read(files: &dyn LogFiles) -> io::Result<StoredLog> {
-        let last = files.last()?.map(decode_entry).transpose().map_err(failure)?;
-        Ok(StoredLog {
-            last: last.map(|entry| position(&entry.log_id)),
-            purged: fact(files, Fact::Purged)?,
-            vote: fact(files, Fact::Vote)?,
-            committed: fact(files, Fact::Committed)?,
-            mark: files.watermark()?,
-        })
-    }
-
-    fn end(&self) -> Option<Position> {
-        self.last.max(self.purged)
-    }
-
-    /// Fails if entries or votes are missing that the watermark includes. Entries after the watermark were never
-    /// acknowledged.
-    fn check(&self) -> Result<(), String> {
-        let Some(mark) = self.mark else {
-            let empty = self.end().is_none() && self.vote.is_none();
-            return if empty { Ok(()) } else { Err("the watermark is missing beside a log".into()) };
-        };
-        if let Some(acknowledged) = mark.last {
-            let end = self.end().map_or(0, |end| end.index);
-            if self.end().is_none() || end < acknowledged.index {
-                return Err(format!(
-                    "the log ends at entry {end}, although entry {} was acknowledged",
-                    acknowledged.index
-                ));
-            }
-        }
-        match (mark.vote, self.vote) {
-            (Some(given), None) => Err(format!("the vote of term {} is missing", given.term)),
-            (Some(given), Some(vote)) if vote.is_behind(&given) => {
-                Err(format!("the vote is of term {}, although one of term {} was given", vote.term, given.term))
-            }
-            _ => Ok(()),
-        }
-    }
-
-    fn new_mark(&self) -> Watermark {
-        Watermark { sequence: self.mark.map_or(1, |mark| mark.sequence + 1), last: self.end(), vote: self.vote }
     }
 }
 

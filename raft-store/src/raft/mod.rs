@@ -30,6 +30,7 @@ mod snapshot;
 mod snapshot_reader;
 mod snapshot_receiver;
 mod state_machine;
+mod stored_log;
 #[cfg(test)]
 mod suite;
 
@@ -49,6 +50,7 @@ pub(crate) use snapshot::{CHUNK_ROW_BYTES_MAX, SnapshotData, chunks};
 pub(crate) use snapshot_reader::{Received, RowReader, SnapshotLoader};
 pub(crate) use snapshot_receiver::receive;
 pub(crate) use state_machine::{StateMachine, check_log_covers, snapshot_meta};
+pub(crate) use stored_log::StoredLog;
 
 use crate::command::{Command, Outcomes};
 

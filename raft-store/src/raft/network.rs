@@ -195,7 +195,7 @@ fn log_loss(peer: &Peer, missing: LogId, before: Option<LogId>) {
         missing = missing.index,
         acknowledged,
         "a controller no longer has log entries that it had synced and acknowledged: its disk loses data. It does not count \
-         for the majority any more. Stop it, replace its disk, and run: muster replica replace NAME"
+         for the majority any more. \"muster status\" says whether it repairs itself"
     );
 }
 

@@ -16,7 +16,6 @@ use super::Vote;
 use super::convert::vote_record;
 use super::snapshot_reader::COMPRESSED_CHUNKS;
 use crate::encoding::{AppliedRecord, ChunkBody, Footer, Header, KeyValue, PartOf, RowsOf, SnapshotChunk, seal_chunk};
-use crate::fault::Fault;
 use crate::identity::Identity;
 use crate::store::{RowFiles, RowView};
 
@@ -149,14 +148,14 @@ pub(crate) fn chunks(
     view: SnapshotView,
     leader: &Vote,
     identity: &Identity,
-    fault: Fault,
+    on_error: impl FnOnce(io::Error) + Send + 'static,
 ) -> BoxStream<'static, Bytes> {
     let sender = Sender::new(view, leader, identity, 0);
-    let chunks = stream::unfold((sender, fault), |(mut sender, fault)| async move {
+    let chunks = stream::unfold((sender, on_error), |(mut sender, on_error)| async move {
         match sender.next() {
-            Ok(chunk) => chunk.map(|chunk| (chunk, (sender, fault))),
+            Ok(chunk) => chunk.map(|chunk| (chunk, (sender, on_error))),
             Err(error) => {
-                fault.set(format!("rows: {error}"));
+                on_error(error);
                 None
             }
         }

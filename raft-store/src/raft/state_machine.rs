@@ -89,7 +89,7 @@ impl StateMachine {
 fn report_error<T>(fault: &Fault, what: &str, result: io::Result<T>) -> io::Result<T> {
     result.inspect_err(|error| {
         if error.kind() != CLOSED {
-            fault.set(format!("{what}: {error}"));
+            fault.set_error(what, error);
         }
     })
 }

@@ -54,7 +54,7 @@ fn build_on(store: &Arc<dyn Store>) -> (LogStorage, StateMachine) {
 /// Sends and receives the snapshot as replicas do. The suite itself passes the view on.
 pub(super) async fn transfer(view: SnapshotView, store: &dyn Store) -> Result<ReceivedSnapshot, String> {
     let identity = Identity { cluster_id: [1; 16], generation: 1, replica: 1, store_id: [1; 16], name: String::new() };
-    let chunks = chunks(view, &Vote::new_committed(1, 1), &identity, Fault::new());
+    let chunks = chunks(view, &Vote::new_committed(1, 1), &identity, drop);
     receive(store, &identity, FEATURE_LEVEL_MAX, chunks).await.map(|(_, received)| received)
 }
 
@@ -165,7 +165,7 @@ async fn a_row_larger_than_a_chunk_is_sent_in_parts() {
         digest: Cluster::new().digest(),
     };
     let identity = Identity { cluster_id: [1; 16], generation: 1, replica: 1, store_id: [1; 16], name: String::new() };
-    let sizes = chunks(view(), &Vote::new_committed(1, 1), &identity, Fault::new()).map(|chunk| chunk.len());
+    let sizes = chunks(view(), &Vote::new_committed(1, 1), &identity, drop).map(|chunk| chunk.len());
     let sizes: Vec<usize> = sizes.collect().await;
     assert!(sizes.iter().all(|size| *size <= super::CHUNK_BYTES_MAX) && sizes.len() > 6, "{sizes:?}");
 

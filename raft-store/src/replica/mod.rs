@@ -14,11 +14,12 @@ mod peer_status;
 mod propose;
 mod read_index;
 mod reads;
+mod row_check;
 mod tasks;
 mod watch;
 mod watchdog;
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use muster_model::cluster::Cluster;
@@ -29,7 +30,7 @@ use crate::apply_progress::NOT_AWAITED_AFTER;
 use crate::coalescing::Coalescer;
 use crate::encoding::Position;
 use crate::errors::{ProposeError, ReadIndexError};
-use crate::fault::Fault;
+use crate::fault::{Failure, Fault};
 use crate::identity::{Identity, Peer};
 use crate::notifications::Events;
 use crate::options::Timers;
@@ -42,6 +43,7 @@ use crate::transport::Transport;
 pub(crate) use open::load_cluster;
 pub use propose::{ENTRY_BYTES_MAX, Proposed};
 pub use reads::FoundRows;
+pub use row_check::RowCheckError;
 
 /// A running replica. Its tasks end with the last clone of this handle.
 #[derive(Clone)]
@@ -78,6 +80,8 @@ pub(crate) struct Inner {
     leader_closed: Notify,
     /// This replica leads, and no majority answers it.
     is_deserted: Arc<AtomicBool>,
+    /// The term that follows the one whose leader has last asked this replica to take over.
+    handed_term: AtomicU64,
     /// Free space for proposals that wait. A permit is one byte.
     proposals: Semaphore,
     /// ReadIndex requests of this replica.
@@ -128,9 +132,19 @@ impl Replica {
         self.inner.leadership.clone()
     }
 
-    /// Waits until this replica has failed, and returns the reason. The process must then end, and must not retry.
-    pub async fn failed(&self) -> String {
+    /// Waits until this replica has failed.
+    pub async fn failed(&self) -> Failure {
         self.inner.fault.wait().await
+    }
+
+    /// Whether a snapshot that is being saved or sent still keeps files open after [`Replica::stop`].
+    pub fn has_readers(&self) -> bool {
+        self.inner.state.store.has_readers()
+    }
+
+    /// Whether the leader before `term` has handed leadership over to this replica.
+    pub fn was_handed(&self, term: u64) -> bool {
+        self.inner.handed_term.load(Ordering::Relaxed) == term
     }
 
     /// Describes the entry that is being applied, if it takes much too long. Its thread cannot be interrupted, so the

@@ -66,7 +66,7 @@ impl Replica {
 /// Opens the replica on the current runtime.
 async fn open_here(options: Options, identity: Identity, transport: Arc<dyn Transport>) -> Result<Replica, OpenError> {
     let config = raft_config(&options)?;
-    let store = store::open(&options.store)?;
+    let store = store::open_with(&options.store, options.compactions)?;
     let started = start(&store, &options, config, identity, transport).await;
     if started.is_err() {
         store.close();
@@ -167,6 +167,7 @@ impl Replica {
             last_heartbeat: Default::default(),
             leader_closed: Default::default(),
             is_deserted: network.is_deserted,
+            handed_term: Default::default(),
             proposals: Semaphore::new(PROPOSAL_BYTES_WAITING_MAX),
             own_reads: Coalescer::new(),
             follower_reads: Coalescer::new(),

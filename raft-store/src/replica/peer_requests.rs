@@ -46,6 +46,10 @@ impl Replica {
                 let request = transfer_request(body)?;
                 check_sender(from, request.from_leader())?;
                 self.inner.on_transfer();
+                if *request.to_node_id() == self.inner.identity.replica {
+                    let term = request.from_leader().leader_id.term + 1;
+                    self.inner.handed_term.store(term, std::sync::atomic::Ordering::Relaxed);
+                }
                 let answer = raft.handle_transfer_leader(request).await.map_err(|error| error.to_string())?;
                 Ok(encode_transfer_reply(&answer))
             }

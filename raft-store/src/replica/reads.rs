@@ -30,10 +30,11 @@ pub struct FoundRows {
 }
 
 impl Replica {
-    /// The bytes of a script or environment. `None`: unknown, or not complete yet.
+    /// The bytes of a script or environment. `None`: unknown, or not complete yet. Any error ends the replica, because
+    /// a leader must not fail a job that another controller can launch.
     pub fn blob(&self, key: &BlobKey) -> Result<Option<Bytes>, ReadError> {
         let key = key.bytes();
-        self.read_rows(|rows| {
+        let read = self.inner.state.rows.with(|rows| {
             let Some(row) = rows.get(Table::Blobs, key)? else { return Ok(None) };
             let row = BlobRow::decode(&row[..]).map_err(failure)?;
             let from = [key, &[0; 8]].concat();
@@ -41,7 +42,8 @@ impl Replica {
             let chunks = rows.range(Table::BlobBytes, &from, Some(&past), BLOB_CHUNKS_MAX)?;
             let bytes: Vec<u8> = chunks.into_iter().flat_map(|(_, chunk)| chunk).collect();
             Ok((bytes.len() as u64 == row.size).then(|| bytes.into()))
-        })
+        });
+        read.map_err(|error| self.end_for(&error))
     }
 
     /// Rows with keys `from..to` in the order of their keys, at most `limit`. Without `to`, up to the end of the table.
@@ -104,17 +106,22 @@ impl Replica {
         self.inner.state.rows.get().fill(rows)
     }
 
-    /// Reads the rows in force. If that fails, they are damaged, and the replica ends: it must neither answer from them
-    /// nor send them to others. If a snapshot has replaced the rows meanwhile, reads the new ones.
+    /// Reads the rows in force. A wrong checksum fails only this read, and any other error ends the replica. If a
+    /// snapshot has replaced the rows meanwhile, reads the new ones.
     fn read_rows<T>(&self, read: impl Fn(&dyn RowFiles) -> io::Result<T>) -> Result<T, ReadError> {
-        let state = &self.inner.state;
-        state.rows.with(read).map_err(|error| {
-            let why = format!("{}: {error}", state.store.path().display());
-            // A closed store is not damaged: this replica was stopped.
-            if error.kind() != CLOSED {
-                self.inner.fault.set(format!("rows cannot be read: {why}"));
-            }
-            ReadError(why)
-        })
+        match self.inner.state.rows.with(read) {
+            Ok(found) => Ok(found),
+            Err(error) if self.inner.fault.note_row_damage(&error) => Err(ReadError(error.to_string())),
+            Err(error) => Err(self.end_for(&error)),
+        }
+    }
+
+    fn end_for(&self, error: &io::Error) -> ReadError {
+        let path = self.inner.state.store.path();
+        // A closed store is not damaged: this replica was stopped.
+        if error.kind() != CLOSED {
+            self.inner.fault.set_error(&format!("rows cannot be read: {}", path.display()), error);
+        }
+        ReadError(format!("{}: {error}", path.display()))
     }
 }

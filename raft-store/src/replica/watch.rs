@@ -60,7 +60,7 @@ pub(super) async fn watch_store(replica: Arc<Inner>) {
         match replica.log.background_errors().and_then(|errors| Ok(errors + of_rows?)) {
             Ok(0) => {}
             Ok(errors) => return replica.fault.set(format!("RocksDB counts {errors} background errors")),
-            Err(error) => return replica.fault.set(format!("store: {error}")),
+            Err(error) => return replica.fault.set_error("store", &error),
         }
     }
 }
@@ -100,6 +100,11 @@ impl Replica {
     /// On a leader: the members that lost log entries which they had acknowledged to it. They do not count for a
     /// majority.
     pub fn distrusted(&self) -> Vec<u64> {
+        self.losses().into_iter().map(|(replica, _)| replica).collect()
+    }
+
+    /// The same members, each with the index of the last entry that it had acknowledged.
+    pub fn losses(&self) -> Vec<(u64, u64)> {
         let now = self.inner.leadership.borrow();
         match now.role {
             Role::Leader => self.inner.peer_acknowledgements.distrusted(now.term),

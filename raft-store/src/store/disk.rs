@@ -10,6 +10,8 @@
 //! rows         the name of the rows-N in force
 //! rows-N/      RocksDB: the replicated rows
 //! reserve      space that a start may need
+//! lost-entries the generation in which this store was found to lack acknowledged entries
+//! set-aside/   the store that this one replaces, until this one votes
 //! ```
 
 use std::fs::{self, File, OpenOptions};
@@ -24,7 +26,9 @@ use prost::Message;
 
 use super::rocks_log::RocksLog;
 use super::rocks_rows::RocksRows;
-use super::{LogFiles, ReplacedRows, Room, RowFiles, Store, failure, old_level, room};
+use super::{
+    Compactions, LogFiles, ReplacedRows, Room, RowFiles, Store, failure, families, old_level, room, set_aside,
+};
 use crate::encoding::{IdentityRecord, MetaOutline, crc32c};
 use crate::errors::OpenError;
 use crate::identity::{Identity, StoreState};
@@ -40,6 +44,7 @@ impl StoreDirectory {
     pub(super) fn open(directory: &Path) -> Result<StoreDirectory, OpenError> {
         fs::create_dir_all(directory).map_err(|error| io_error(directory, error))?;
         let lock = lock(&directory.join("lock"))?;
+        set_aside::finish(directory).map_err(|error| io_error(directory, error))?;
         let found = format_of(directory)?;
         if found != FORMAT {
             return Err(OpenError::OtherFormat { path: directory.into(), found });
@@ -134,7 +139,7 @@ fn damaged(path: &Path, why: &str) -> OpenError {
 }
 
 /// Writes and syncs a temporary file, renames it, and syncs the directory.
-fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
+pub(super) fn write_atomically(path: &Path, bytes: &[u8]) -> io::Result<()> {
     let temporary = path.with_extension("new");
     let mut file = File::create(&temporary)?;
     file.write_all(bytes)?;
@@ -160,7 +165,7 @@ fn encode_identity(state: &StoreState) -> Vec<u8> {
     [&crc32c(&body).to_le_bytes()[..], &body].concat()
 }
 
-fn decode_identity(bytes: &[u8]) -> Option<StoreState> {
+pub(super) fn decode_identity(bytes: &[u8]) -> Option<StoreState> {
     let (checksum, body) = bytes.split_first_chunk::<4>()?;
     if crc32c(body) != u32::from_le_bytes(*checksum) {
         return None;
@@ -196,22 +201,27 @@ struct Places {
 }
 
 impl DiskStore {
-    pub(super) fn open(directory: &Path) -> Result<DiskStore, OpenError> {
+    pub(super) fn open(directory: &Path, compactions: Compactions) -> Result<DiskStore, OpenError> {
         let locked = StoreDirectory::open(directory)?;
         if let Some(found) = old_level::find(directory)? {
             return Err(OpenError::TooOld { path: directory.into(), found });
         }
-        DiskStore::open_databases(directory, locked)
+        DiskStore::open_databases(directory, locked, compactions)
     }
 
     /// Opening a database for writing changes its files.
-    pub(super) fn open_databases(directory: &Path, locked: StoreDirectory) -> Result<DiskStore, OpenError> {
+    pub(super) fn open_databases(
+        directory: &Path,
+        locked: StoreDirectory,
+        compactions: Compactions,
+    ) -> Result<DiskStore, OpenError> {
         room::use_reserve(directory).map_err(|error| io_error(directory, error))?;
         mark_format(directory).map_err(|error| io_error(directory, error))?;
         let log = RocksLog::open(&directory.join("log"), &directory.join("watermark"))?;
         let place = current_place(directory)?;
         drop_other_places(directory, place).map_err(|error| io_error(directory, error))?;
-        let current = RocksRows::open(&place_path(directory, place), place)?;
+        let current =
+            RocksRows::open_with(&place_path(directory, place), place, &families::created_at_start(), compactions)?;
         sync_directory(directory).map_err(|error| io_error(directory, error))?;
         let places = Places { current: Arc::new(current), fresh: None, next: place + 1 };
         let path = directory.join("applying");
@@ -357,9 +367,14 @@ impl Store for DiskStore {
         true
     }
 
+    fn has_readers(&self) -> bool {
+        !self.rows.lock().unwrap_or_else(PoisonError::into_inner).current.is_closed()
+    }
+
     fn close(&self) {
         self.log.close();
         let mut places = self.rows.lock().unwrap_or_else(PoisonError::into_inner);
+        places.current.end_views();
         places.current.close();
         if let Some(fresh) = places.fresh.take() {
             fresh.close();

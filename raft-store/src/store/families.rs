@@ -11,8 +11,8 @@ use std::sync::Arc;
 use muster_model::cluster::Table;
 use rocksdb::{BoundColumnFamily, ColumnFamilyDescriptor, Options};
 
-use super::failure;
 use super::rocks_log::{Database, set_file_format};
+use super::{Compactions, failure};
 
 /// A handle of one family.
 pub(super) type Family<'a> = Arc<BoundColumnFamily<'a>>;
@@ -20,8 +20,8 @@ pub(super) type Family<'a> = Arc<BoundColumnFamily<'a>>;
 const MEMTABLE_BYTES: usize = 64 << 20;
 /// Tables that get their family with their first row, so that a store which this program refuses still opens in the
 /// release that has written it. A new table belongs here.
-const CREATED_WITH_FIRST_ROW: [Table; 5] =
-    [Table::Resources, Table::Feed, Table::PowerRules, Table::Trust, Table::Automation];
+const CREATED_WITH_FIRST_ROW: [Table; 6] =
+    [Table::Resources, Table::Feed, Table::PowerRules, Table::Trust, Table::Automation, Table::FenceProbes];
 
 /// The tables that a store has from its first start.
 pub(super) fn created_at_start() -> Vec<Table> {
@@ -34,11 +34,17 @@ pub(super) fn existing(directory: &Path) -> Result<Vec<String>, rocksdb::Error> 
 }
 
 /// The families to open: those that exist, known or not, and those of `tables`.
-pub(super) fn descriptors(directory: &Path, tables: &[Table]) -> Result<Vec<ColumnFamilyDescriptor>, rocksdb::Error> {
+pub(super) fn descriptors(
+    directory: &Path,
+    tables: &[Table],
+    compactions: Compactions,
+) -> Result<Vec<ColumnFamilyDescriptor>, rocksdb::Error> {
     let tables = tables.iter().copied().map(family_name);
     let mut names: BTreeSet<String> = tables.chain([rocksdb::DEFAULT_COLUMN_FAMILY_NAME]).map(str::to_owned).collect();
     names.extend(existing(directory)?);
-    Ok(names.into_iter().map(|name| ColumnFamilyDescriptor::new(name, family_options())).collect())
+    let mut options = family_options();
+    options.set_disable_auto_compactions(compactions == Compactions::Off);
+    Ok(names.into_iter().map(|name| ColumnFamilyDescriptor::new(name, options.clone())).collect())
 }
 
 /// `None`: the table has never had a row.
@@ -105,5 +111,6 @@ pub(super) fn family_name(table: Table) -> &'static str {
         Table::PowerRules => "power_rules",
         Table::Trust => "trust",
         Table::Automation => "automation",
+        Table::FenceProbes => "fence_probes",
     }
 }

@@ -15,11 +15,13 @@ mod memory;
 mod old_level;
 mod older_rocksdb;
 mod older_store;
+mod read_only;
 mod rocks_log;
 mod rocks_rows;
 #[cfg(test)]
 mod rocks_rows_tests;
 mod room;
+mod set_aside;
 mod watermark;
 
 use std::io;
@@ -37,6 +39,7 @@ use crate::identity::{Identity, StoreState};
 pub use memory::MemoryDisk;
 pub(crate) use old_level::first_unapplied;
 pub(crate) use older_store::OlderStore;
+pub(crate) use read_only::ReadOnlyStore;
 pub use room::Room;
 pub(crate) use watermark::Watermark;
 
@@ -75,6 +78,10 @@ pub(crate) trait LogFiles: Send + Sync {
     fn sync(&self) -> io::Result<()>;
     /// Reads entries `from..to` up to `bytes_max`, but at least one if there is one.
     fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Bytes>>;
+    /// Reads all that the files have, also entries that are deleted: a compaction reads them too.
+    fn read_files(&self) -> io::Result<()> {
+        self.read(0, u64::MAX, usize::MAX).map(drop)
+    }
     /// About how much of the disk the entries `from..to` take, bytes. Those that are still in memory may not count.
     fn bytes(&self, from: u64, to: u64) -> io::Result<u64>;
     /// The last entry.
@@ -196,6 +203,10 @@ pub(crate) trait Store: Send + Sync {
     fn noted_applying(&self) -> io::Result<u64>;
     /// Whether its calls block. They then run on threads of their own.
     fn blocks(&self) -> bool;
+    /// Whether a view still keeps files of a closed store open.
+    fn has_readers(&self) -> bool {
+        false
+    }
     /// Closes the store: all later calls fail, and it can be opened again.
     fn close(&self);
 }
@@ -212,10 +223,33 @@ pub enum StoreKind {
     Memory(MemoryDisk),
 }
 
+impl StoreKind {
+    /// For messages.
+    pub fn path(&self) -> PathBuf {
+        match self {
+            StoreKind::Disk(directory) => directory.clone(),
+            StoreKind::Memory(_) => PathBuf::from("memory"),
+        }
+    }
+}
+
+/// Whether RocksDB rewrites the files of the rows. It stops all writes when it meets a wrong checksum there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Compactions {
+    /// The usual case.
+    On,
+    /// Lets a replica with a damaged history go on. Its reads get slower with each flush.
+    Off,
+}
+
 /// Opens a store with its databases.
 pub(crate) fn open(kind: &StoreKind) -> Result<Arc<dyn Store>, OpenError> {
+    open_with(kind, Compactions::On)
+}
+
+pub(crate) fn open_with(kind: &StoreKind, compactions: Compactions) -> Result<Arc<dyn Store>, OpenError> {
     match kind {
-        StoreKind::Disk(path) => Ok(Arc::new(disk::DiskStore::open(path)?)),
+        StoreKind::Disk(path) => Ok(Arc::new(disk::DiskStore::open(path, compactions)?)),
         StoreKind::Memory(disk) => Ok(Arc::new(disk.open()?)),
     }
 }
@@ -227,7 +261,7 @@ pub(crate) fn open_to_lift(directory: &Path) -> Result<Option<Box<dyn Store>>, O
     if found.unapplied.is_some() {
         return Err(OpenError::TooOld { path: directory.into(), found });
     }
-    Ok(Some(Box::new(disk::DiskStore::open_databases(directory, locked)?)))
+    Ok(Some(Box::new(disk::DiskStore::open_databases(directory, locked, Compactions::On)?)))
 }
 
 /// Reads the identity without opening the databases. An empty store gets its store id.

@@ -104,6 +104,6 @@ fn read_rows(directory: &Path) -> Result<(Option<u32>, Option<AppliedRecord>), O
 }
 
 /// RocksDB writes this file last when it creates a database.
-fn is_database(path: &Path) -> bool {
+pub(super) fn is_database(path: &Path) -> bool {
     path.join("CURRENT").exists()
 }

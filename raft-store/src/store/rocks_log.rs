@@ -18,6 +18,7 @@ use rocksdb::{
 use super::watermark::{SLOT_BYTES, decode_slot, encode_slot};
 use super::{Fact, LogFiles, LogOp, Watermark, closed, failure};
 use crate::errors::OpenError;
+use crate::fault::WRONG_CHECKSUM;
 
 /// A database that can get a column family while others read it.
 pub(super) type Database = DBWithThreadMode<MultiThreaded>;
@@ -72,7 +73,7 @@ impl RocksLog {
 
     /// Bytes in memory that will be written to the disk.
     pub(super) fn unwritten(&self) -> io::Result<u64> {
-        Ok(self.db()?.property_int_value(MEMTABLES).map_err(failure)?.unwrap_or(0))
+        Ok(self.db()?.property_int_value(MEMTABLES).map_err(rocks_failure)?.unwrap_or(0))
     }
 
     fn db(&self) -> io::Result<Arc<Database>> {
@@ -108,14 +109,22 @@ pub(super) fn set_file_format(options: &mut Options) {
     options.set_compression_type(DBCompressionType::Lz4);
 }
 
-/// RocksDB reports damage as `Corruption`. Other errors come from the system.
 pub(super) fn open_error(path: &Path, error: rocksdb::Error) -> OpenError {
-    match error.kind() {
-        rocksdb::ErrorKind::Corruption => {
-            OpenError::Damaged { path: path.into(), why: name_the_log(path, error.into_string()) }
-        }
-        _ => OpenError::Io { path: path.into(), why: error.into_string() },
+    if is_wrong_checksum(&error) {
+        return OpenError::Damaged { path: path.into(), why: name_the_log(path, error.into_string()) };
     }
+    OpenError::Io { path: path.into(), why: error.into_string() }
+}
+
+pub(super) fn rocks_failure(error: rocksdb::Error) -> io::Error {
+    if is_wrong_checksum(&error) { io::Error::new(WRONG_CHECKSUM, error.into_string()) } else { failure(error) }
+}
+
+/// RocksDB reports bytes that fail its checks as `Corruption`. It does the same for a file that it cannot read, and only
+/// the text tells that apart.
+fn is_wrong_checksum(error: &rocksdb::Error) -> bool {
+    let is_unreadable = ["IO error", "Can't access", "No such file"].iter().any(|words| error.as_ref().contains(words));
+    error.kind() == rocksdb::ErrorKind::Corruption && !is_unreadable
 }
 
 /// Adds the names of the write-ahead log's files, one or two, to an error that names no file.
@@ -134,12 +143,12 @@ fn name_the_log(path: &Path, why: String) -> String {
 /// The number of errors. If RocksDB stopped writing because of one, returns that error, which names the file and the
 /// cause.
 pub(super) fn background_errors(db: &Database) -> io::Result<u64> {
-    let errors = db.property_int_value("rocksdb.background-errors").map_err(failure)?.unwrap_or(0);
+    let errors = db.property_int_value("rocksdb.background-errors").map_err(rocks_failure)?.unwrap_or(0);
     if errors > 0 {
         // An empty batch changes nothing. If RocksDB has stopped writing, it refuses even this one.
         let mut options = WriteOptions::default();
         options.disable_wal(true);
-        db.write_opt(WriteBatch::default(), &options).map_err(failure)?;
+        db.write_opt(WriteBatch::default(), &options).map_err(rocks_failure)?;
     }
     Ok(errors)
 }
@@ -179,7 +188,7 @@ impl LogFiles for RocksLog {
                 LogOp::Set(fact, value) => batch.put(fact_key(*fact), value),
             }
         }
-        db.write_opt(batch, &WriteOptions::default()).map_err(failure)?;
+        db.write_opt(batch, &WriteOptions::default()).map_err(rocks_failure)?;
         if let Some(LogOp::PurgeTo(to)) = ops.iter().rfind(|op| matches!(op, LogOp::PurgeTo(_))) {
             *self.purged.lock().unwrap_or_else(PoisonError::into_inner) = Some(*to);
         }
@@ -188,9 +197,9 @@ impl LogFiles for RocksLog {
 
     fn sync(&self) -> io::Result<()> {
         let (db, purged) = (self.db()?, self.purged.lock().unwrap_or_else(PoisonError::into_inner).take());
-        db.flush_wal(true).map_err(failure)?;
+        db.flush_wal(true).map_err(rocks_failure)?;
         // Deleting files is durable at once. Before the sync, a power failure could leave neither entries nor their purge.
-        purged.map_or(Ok(()), |to| db.delete_file_in_range(entry_key(0), entry_key(to)).map_err(failure))
+        purged.map_or(Ok(()), |to| db.delete_file_in_range(entry_key(0), entry_key(to)).map_err(rocks_failure))
     }
 
     fn read(&self, from: u64, to: u64, bytes_max: usize) -> io::Result<Vec<Bytes>> {
@@ -209,8 +218,20 @@ impl LogFiles for RocksLog {
             records.push(Bytes::copy_from_slice(value));
             rows.next();
         }
-        rows.status().map_err(failure)?;
+        rows.status().map_err(rocks_failure)?;
         Ok(records)
+    }
+
+    fn read_files(&self) -> io::Result<()> {
+        let (db, mut options) = (self.db()?, ReadOptions::default());
+        #[expect(deprecated, reason = "RocksDB's C interface has no other way to these entries")]
+        options.set_ignore_range_deletions(true);
+        let mut rows = db.raw_iterator_opt(options);
+        rows.seek_to_first();
+        while rows.valid() {
+            rows.next();
+        }
+        rows.status().map_err(rocks_failure)
     }
 
     fn bytes(&self, from: u64, to: u64) -> io::Result<u64> {
@@ -222,13 +243,13 @@ impl LogFiles for RocksLog {
         let mode = IteratorMode::From(&PAST_ENTRIES, rocksdb::Direction::Reverse);
         match db.iterator(mode).next() {
             Some(Ok((key, value))) if key.first() == Some(&ENTRY) => Ok(Some(Bytes::from(value.into_vec()))),
-            Some(Err(error)) => Err(failure(error)),
+            Some(Err(error)) => Err(rocks_failure(error)),
             _ => Ok(None),
         }
     }
 
     fn fact(&self, fact: Fact) -> io::Result<Option<Vec<u8>>> {
-        self.db()?.get(fact_key(fact)).map_err(failure)
+        self.db()?.get(fact_key(fact)).map_err(rocks_failure)
     }
 
     fn watermark(&self) -> io::Result<Option<Watermark>> {
@@ -245,7 +266,7 @@ impl LogFiles for RocksLog {
     }
 
     fn release_space(&self) -> io::Result<()> {
-        self.db()?.flush().map_err(failure)
+        self.db()?.flush().map_err(rocks_failure)
     }
 
     fn background_errors(&self) -> io::Result<u64> {
@@ -278,6 +299,25 @@ mod tests {
         log.release_space().unwrap();
         let bytes = log.bytes(20, 50).unwrap();
         assert!((280_000..320_000).contains(&bytes), "{bytes}");
+    }
+
+    #[test]
+    fn damage_in_purged_entries_is_found() {
+        let folder = tempfile::tempdir().unwrap();
+        let (directory, mark) = (folder.path().join("log"), folder.path().join("mark"));
+        let log = RocksLog::open(&directory, &mark).unwrap();
+        let random = || Bytes::from_iter((0..10_000).map(|_| rand::random::<u8>()));
+        log.write(&Vec::from_iter((0..100).map(|index| LogOp::Put { index, record: random() }))).unwrap();
+        log.db().unwrap().flush().unwrap();
+        log.write(&[LogOp::PurgeTo(89)]).unwrap();
+        log.sync().unwrap();
+        let file = directory.join(log.db().unwrap().live_files().unwrap()[0].name.trim_start_matches('/'));
+        log.close();
+        File::options().write(true).open(file).unwrap().write_all_at(b"DAMAGED!", 400_000).unwrap();
+
+        let log = RocksLog::open_read_only(&directory, &mark).unwrap();
+        assert_eq!(log.read(90, u64::MAX, usize::MAX).unwrap().len(), 10);
+        assert_eq!(log.read_files().unwrap_err().kind(), WRONG_CHECKSUM);
     }
 
     #[test]

@@ -8,7 +8,8 @@
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, PoisonError, RwLock, Weak};
 
 use muster_model::cluster::{Row, Table};
 use prost::Message;
@@ -19,8 +20,8 @@ use rocksdb::{
 
 use super::families::{self, family, family_for_writing};
 use super::flush_gate::FlushGate;
-use super::rocks_log::{BYTES_A_SYNC, Database, MEMTABLES, background_errors, open_error};
-use super::{KeyAndValue, RowFiles, RowView, RowVisitor, RowsSize, closed, end_of_prefix, failure};
+use super::rocks_log::{BYTES_A_SYNC, Database, MEMTABLES, background_errors, open_error, rocks_failure};
+use super::{Compactions, KeyAndValue, RowFiles, RowView, RowVisitor, RowsSize, closed, end_of_prefix, failure};
 use crate::encoding::AppliedRecord;
 use crate::errors::OpenError;
 
@@ -38,6 +39,10 @@ pub(super) struct RocksRows {
     directory: PathBuf,
     place: u64,
     db: RwLock<Option<Arc<Database>>>,
+    /// Views keep the database open after [`RocksRows::close`].
+    readers: Weak<Database>,
+    /// Makes the reads of those views fail, so that they end.
+    is_closing: Arc<AtomicBool>,
     /// Held during a flush, because two flushes would use the same checkpoint directory.
     flushing: Mutex<()>,
     gate: FlushGate,
@@ -45,12 +50,17 @@ pub(super) struct RocksRows {
 
 impl RocksRows {
     pub(super) fn open(directory: &Path, place: u64) -> Result<RocksRows, OpenError> {
-        RocksRows::open_with_tables(directory, place, &families::created_at_start())
+        RocksRows::open_with(directory, place, &families::created_at_start(), Compactions::On)
     }
 
     /// Creates `tables`. The others are created with their first row.
-    pub(super) fn open_with_tables(directory: &Path, place: u64, tables: &[Table]) -> Result<RocksRows, OpenError> {
-        let families = families::descriptors(directory, tables);
+    pub(super) fn open_with(
+        directory: &Path,
+        place: u64,
+        tables: &[Table],
+        compactions: Compactions,
+    ) -> Result<RocksRows, OpenError> {
+        let families = families::descriptors(directory, tables, compactions);
         RocksRows::of(
             directory,
             place,
@@ -65,8 +75,17 @@ impl RocksRows {
     }
 
     fn of(directory: &Path, place: u64, db: Result<Database, rocksdb::Error>) -> Result<RocksRows, OpenError> {
-        let db = RwLock::new(Some(Arc::new(db.map_err(|error| open_error(directory, error))?)));
-        Ok(RocksRows { directory: directory.into(), place, db, flushing: Mutex::new(()), gate: FlushGate::default() })
+        let db = Arc::new(db.map_err(|error| open_error(directory, error))?);
+        let (readers, db) = (Arc::downgrade(&db), RwLock::new(Some(db)));
+        Ok(RocksRows {
+            directory: directory.into(),
+            place,
+            db,
+            readers,
+            is_closing: Arc::default(),
+            flushing: Mutex::new(()),
+            gate: FlushGate::default(),
+        })
     }
 
     /// Whether the table has a column family.
@@ -78,7 +97,7 @@ impl RocksRows {
     pub(super) fn checkpoint(&self, to: &Path) -> io::Result<()> {
         let db = self.db()?;
         let _closed = self.gate.close(|| write_applied_again(&db))?;
-        Checkpoint::new(&*db).and_then(|checkpoint| checkpoint.create_checkpoint(to)).map_err(failure)
+        Checkpoint::new(&*db).and_then(|checkpoint| checkpoint.create_checkpoint(to)).map_err(rocks_failure)
     }
 
     pub(super) fn directory(&self) -> &Path {
@@ -89,6 +108,14 @@ impl RocksRows {
     pub(super) fn close(&self) {
         let _no_flush = self.flushing.lock().unwrap_or_else(PoisonError::into_inner);
         self.db.write().unwrap_or_else(PoisonError::into_inner).take();
+    }
+
+    pub(super) fn end_views(&self) {
+        self.is_closing.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_closed(&self) -> bool {
+        self.readers.strong_count() == 0
     }
 
     /// Bytes in memory that will be written to the disk.
@@ -116,7 +143,7 @@ fn options() -> Options {
 }
 
 fn sum_of_tables(db: &Database, property: &str) -> io::Result<u64> {
-    let of = |family| Ok(db.property_int_value_cf(&family, property).map_err(failure)?.unwrap_or(0));
+    let of = |family| Ok(db.property_int_value_cf(&family, property).map_err(rocks_failure)?.unwrap_or(0));
     Table::ALL.into_iter().filter_map(|table| family(db, table)).map(of).sum()
 }
 
@@ -135,13 +162,13 @@ fn batch_of(db: &Database, rows: &[Row]) -> io::Result<WriteBatch> {
 fn write(db: &Database, batch: WriteBatch) -> io::Result<()> {
     let mut options = WriteOptions::default();
     options.disable_wal(true);
-    db.write_opt(batch, &options).map_err(failure)
+    db.write_opt(batch, &options).map_err(rocks_failure)
 }
 
 /// Puts an entry into the memtable of the default family, and changes no value.
 fn write_applied_again(db: &Database) -> io::Result<()> {
     let mut batch = WriteBatch::default();
-    match db.get(APPLIED).map_err(failure)? {
+    match db.get(APPLIED).map_err(rocks_failure)? {
         Some(applied) => batch.put(APPLIED, applied),
         None => batch.delete(APPLIED),
     }
@@ -150,14 +177,14 @@ fn write_applied_again(db: &Database) -> io::Result<()> {
 
 /// Whether a flush has replaced the memtables since [`write_applied_again`].
 fn has_new_memtables(db: &Database) -> io::Result<bool> {
-    Ok(db.property_int_value("rocksdb.num-entries-active-mem-table").map_err(failure)? == Some(0))
+    Ok(db.property_int_value("rocksdb.num-entries-active-mem-table").map_err(rocks_failure)? == Some(0))
 }
 
 /// Reads the applied record of rows that are not open.
 fn read_applied(directory: &Path) -> io::Result<Option<AppliedRecord>> {
     let names = std::iter::once(rocksdb::DEFAULT_COLUMN_FAMILY_NAME);
-    let db = Database::open_cf_for_read_only(&Options::default(), directory, names, false).map_err(failure)?;
-    decode_applied(db.get(APPLIED).map_err(failure)?)
+    let db = Database::open_cf_for_read_only(&Options::default(), directory, names, false).map_err(rocks_failure)?;
+    decode_applied(db.get(APPLIED).map_err(rocks_failure)?)
 }
 
 fn drop_directory(path: &Path) -> io::Result<()> {
@@ -189,7 +216,7 @@ fn collect(
         }
         rows.next();
     }
-    rows.status().map_err(failure)?;
+    rows.status().map_err(rocks_failure)?;
     Ok(found)
 }
 
@@ -234,7 +261,7 @@ fn next_group(rows: &mut DBRawIterator<'_>, prefix: &[u8], limit: usize) -> io::
     match rows.status() {
         Ok(()) => Ok(Some(group)),
         Err(error) if error.kind() == ErrorKind::Incomplete => Ok(None),
-        Err(error) => Err(failure(error)),
+        Err(error) => Err(rocks_failure(error)),
     }
 }
 
@@ -255,7 +282,7 @@ impl RowFiles for RocksRows {
 
     fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
         let db = self.db()?;
-        family(&db, table).map_or(Ok(None), |family| db.get_cf(&family, key).map_err(failure))
+        family(&db, table).map_or(Ok(None), |family| db.get_cf(&family, key).map_err(rocks_failure))
     }
 
     /// One iterator is several times as fast as a lookup for each key, which has to search every level of the table.
@@ -267,7 +294,7 @@ impl RowFiles for RocksRows {
         let mut rows = db.raw_iterator_cf_opt(&family, scan_options(&[last, &[0][..]].concat()));
         rows.seek(first);
         let values = keys.iter().map(|key| next_value(&mut rows, key)).collect();
-        rows.status().map_err(failure)?;
+        rows.status().map_err(rocks_failure)?;
         Ok(values)
     }
 
@@ -312,11 +339,11 @@ impl RowFiles for RocksRows {
         while rows.item().is_some_and(|(key, value)| visit(key, value).is_continue()) {
             rows.next();
         }
-        rows.status().map_err(failure)
+        rows.status().map_err(rocks_failure)
     }
 
     fn applied(&self) -> io::Result<Option<AppliedRecord>> {
-        decode_applied(self.db()?.get(APPLIED).map_err(failure)?)
+        decode_applied(self.db()?.get(APPLIED).map_err(rocks_failure)?)
     }
 
     fn persist(&self) -> io::Result<Option<AppliedRecord>> {
@@ -330,7 +357,7 @@ impl RowFiles for RocksRows {
     }
 
     fn view(&self) -> io::Result<Arc<dyn RowView>> {
-        Ok(Arc::new(RocksView::new(self.db()?)))
+        Ok(Arc::new(RocksView::new(self.db()?, self.is_closing.clone())))
     }
 
     fn background_errors(&self) -> io::Result<u64> {
@@ -348,24 +375,28 @@ struct RocksView {
     // The order matters: fields are dropped in this order, and the snapshot must go before its database.
     snapshot: Snapshot<'static>,
     db: Arc<Database>,
+    is_closing: Arc<AtomicBool>,
 }
 
 impl RocksView {
-    fn new(db: Arc<Database>) -> RocksView {
+    fn new(db: Arc<Database>, is_closing: Arc<AtomicBool>) -> RocksView {
         let snapshot = db.snapshot();
         // SAFETY: the snapshot borrows the `Database` inside the `Arc`, which does not move, and which `db` keeps alive until
         // after the snapshot was dropped (field order). Nothing hands the snapshot out with the longer lifetime.
         let snapshot = unsafe { std::mem::transmute::<Snapshot<'_>, Snapshot<'static>>(snapshot) };
-        RocksView { snapshot, db }
+        RocksView { snapshot, db, is_closing }
     }
 }
 
 impl RowView for RocksView {
     fn applied(&self) -> io::Result<Option<AppliedRecord>> {
-        decode_applied(self.snapshot.get(APPLIED).map_err(failure)?)
+        decode_applied(self.snapshot.get(APPLIED).map_err(rocks_failure)?)
     }
 
     fn scan(&self, table: Table, after: Option<&[u8]>, bytes_max: usize) -> io::Result<Vec<KeyAndValue>> {
+        if self.is_closing.load(Ordering::Relaxed) {
+            return Err(closed());
+        }
         let Some(family) = family(&self.db, table) else { return Ok(Vec::new()) };
         let mut options = ReadOptions::default();
         // A snapshot reads each block once, and would push those of the listings out of the cache.

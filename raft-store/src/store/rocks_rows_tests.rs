@@ -75,7 +75,7 @@ fn a_flush_during_writes_has_every_row_up_to_its_applied_record() {
 #[test]
 fn a_newer_table_is_not_on_disk_before_its_first_row() {
     let folder = tempfile::tempdir().unwrap();
-    let rows = RocksRows::open_with_tables(folder.path(), 1, &[]).unwrap();
+    let rows = RocksRows::open_with(folder.path(), 1, &[], super::Compactions::On).unwrap();
     let (row, view) = (row_of(3), rows.view().unwrap());
     assert_eq!(rows.get(row.table, &row.key).unwrap(), None);
     assert_eq!(rows.range(row.table, &[], None, 9).unwrap(), []);
@@ -87,18 +87,18 @@ fn a_newer_table_is_not_on_disk_before_its_first_row() {
     assert_eq!(existing(folder.path()).unwrap(), ["default", "nodes"]);
     assert_eq!(view.scan(row.table, None, 99).unwrap(), [], "the view is older than the row");
     drop((view, rows));
-    let again = RocksRows::open_with_tables(folder.path(), 1, &[]).unwrap();
+    let again = RocksRows::open_with(folder.path(), 1, &[], super::Compactions::On).unwrap();
     assert_eq!(again.get(row.table, &row.key).unwrap(), row.value);
 }
 
 #[test]
 fn rows_with_a_table_of_a_newer_program_open() {
     let folder = tempfile::tempdir().unwrap();
-    apply(&RocksRows::open_with_tables(folder.path(), 1, &[]).unwrap(), 3);
+    apply(&RocksRows::open_with(folder.path(), 1, &[], super::Compactions::On).unwrap(), 3);
     let db = Database::open_cf(&Options::default(), folder.path(), ["nodes"]).unwrap();
     db.create_cf("of_a_later_level", &Options::default()).unwrap();
     drop(db);
-    let rows = RocksRows::open_with_tables(folder.path(), 1, &[]).unwrap();
+    let rows = RocksRows::open_with(folder.path(), 1, &[], super::Compactions::On).unwrap();
     assert_eq!(rows.applied().unwrap().unwrap().at.index, 3);
 }
 

@@ -18,7 +18,7 @@ async fn a_follower_with_another_state_ends_and_the_others_continue() {
     let three = Three::found().await;
     corrupt_state(&three.replicas[&3], 1_000);
     write(&three.replicas[&1], 1).await.unwrap();
-    let why = three.replicas[&3].failed().await;
+    let why = three.replicas[&3].failed().await.why;
     assert!(why.starts_with("the replicated state differs at entry "), "{why}");
     assert!(why.contains(", at replicas [1, 2] "), "{why}");
     tokio::time::sleep(Duration::from_secs(20)).await;

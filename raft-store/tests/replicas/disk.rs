@@ -232,7 +232,7 @@ async fn a_read_of_damaged_rows_fails_and_ends_the_replica() {
     for (number, read) in read.iter().enumerate() {
         assert!(read.is_err() || *read == Ok(Some(note_text(number as u64).into())), "wrong rows: {read:?}");
     }
-    let why = first.failed().await;
+    let why = first.failed().await.why;
     assert!(why.contains("orruption") && spoilt.iter().any(|file| why.contains(file)), "{why}; spoilt: {spoilt:?}");
     first.stop().await;
 }
@@ -251,7 +251,7 @@ async fn damage_that_a_compaction_finds_ends_the_replica_with_its_cause() {
         }
         panic!("no compaction met it");
     };
-    let (why, ()) = tokio::join!(first.failed(), writing);
+    let (why, ()) = tokio::join!(async { first.failed().await.why }, writing);
     assert!(why.contains("orruption") && spoilt.iter().any(|file| why.contains(file)), "{why}; spoilt: {spoilt:?}");
     first.stop().await;
 }
@@ -289,7 +289,7 @@ async fn a_replica_with_a_missing_row_ends() {
     third.stop().await;
     lose_a_row(&directory.path().join("3"));
     let again = open_with(&network, at(3), 3).await;
-    let why = again.failed().await;
+    let why = again.failed().await.why;
     assert!(
         why.starts_with("the replicated state differs at entry ") && why.contains(", at replicas [1, 2] "),
         "{why}"

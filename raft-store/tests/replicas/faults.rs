@@ -39,7 +39,7 @@ async fn a_failing_write_ends_the_replica() {
     disk.fail("No space left on device");
     let refused = write(&replica, 10).await;
     assert!(matches!(refused, Err(ProposeError::Unknown(_))), "{refused:?}");
-    assert_eq!(replica.failed().await, "log: No space left on device");
+    assert_eq!(replica.failed().await.why, "log: No space left on device");
     let refused = write(&replica, 11).await;
     assert!(matches!(refused, Err(ProposeError::Unavailable(_))), "{refused:?}");
     assert!(replica.read_index().await.is_err());
@@ -197,7 +197,7 @@ async fn an_entry_below_the_oldest_level_ends_the_replica_and_names_the_next_ste
     let (_disk, replica) = one().await;
     let old = muster_proto::durable::Batch { feature_level: FEATURE_LEVEL_MIN - 1, ..note(77) };
     assert!(replica.propose(old).await.is_err());
-    let why = replica.failed().await;
+    let why = replica.failed().await.why;
     assert!(why.contains(&format!("has feature level {},", FEATURE_LEVEL_MIN - 1)), "{why}");
     assert!(why.contains("muster upgrade finish"), "{why}");
     assert_eq!(missing(&replica, [77]), [77]);

@@ -130,7 +130,7 @@ async fn a_leader_whose_disk_hangs_for_ever_ends() {
     three.disks[&1].set_sync_ms(3_600_000);
     let stuck = three.replicas[&1].clone();
     let waiting = tokio::spawn(async move { write(&stuck, 1).await });
-    let why = three.replicas[&1].failed().await;
+    let why = three.replicas[&1].failed().await.why;
     assert!(why.starts_with("the disk has been writing one entry for "), "{why}");
     write(&three.replicas[&three.leader().await.identity().replica], 2).await.unwrap();
     waiting.abort();

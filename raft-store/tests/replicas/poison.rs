@@ -55,7 +55,7 @@ async fn poisoned() -> (Three, u64) {
     let index = leader.metrics().last_index + 1;
     let unknown = write(&leader, POISON).await;
     assert!(matches!(unknown, Err(ProposeError::Unknown(_))), "{unknown:?}");
-    let why = leader.failed().await;
+    let why = leader.failed().await.why;
     let who = format!("entry {index} (PutBlobChunk by the leader) cannot be applied: ");
     assert!(why.contains(&who) && why.ends_with(&format!("muster-controller --skip-entry {index}")), "{why}");
     drop(leader);

@@ -23,11 +23,11 @@ const LAYERS: &[(&str, &str)] = &[
         "raft-store/src",
         "coalescing, command, describe, digests, durations, encoding, fault, identity, peak, repeats, splitmix64 ← errors, stall, transport \
          ← store ← appender, apply_progress, apply_thread, background, current_rows, options, status \
-         ← notifications ← replicated_state, skips ← raft ← replica ← backup",
+         ← notifications ← replicated_state, skips ← raft ← evidence, replica ← backup",
     ),
     (
         "controller/src",
-        "config ← node_sessions, raft_peers, request, state ← services ← propose ← auth, listing, settings \
+        "config, start_error ← node_sessions, raft_peers, request, state ← services ← propose ← auth, listing, settings \
          ← context ← purge ← views ← leader, logging, nodes, raft_server, snapshots ← filters, http, join, relay, web ← api ← rest, routes ← controller ← copy ← daemon",
     ),
     (

@@ -1,4 +1,4 @@
-//! A disk loses synced data. The controller refuses it, and returns with an empty disk and a new identity.
+//! A disk loses synced data. The controller does not vote with it, and returns with an empty store and a new identity.
 
 use super::{PLAIN, Story, What, fault};
 
@@ -10,6 +10,6 @@ pub(super) const STORY: Story = Story {
         fault(8_000, 2_000, What::DamageDisk(1)),
         fault(9_000, 400, What::CrashLeader),
     ],
-    must_reach: &["disks that lost what was synced", "damaged stores refused", "membership changes"],
+    must_reach: &["disks that lost what was synced", "stores set aside", "membership changes"],
     ..PLAIN
 };

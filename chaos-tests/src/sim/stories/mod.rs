@@ -35,6 +35,7 @@ mod munged_dies_at_the_leader;
 mod noded_dies_under_steps;
 mod nodes_return_as_they_are_given_up;
 mod only_one_follower_gets_large_packets;
+mod repairs;
 mod retries_that_must_not_be_carried_out;
 mod the_dead_return_after_forced_recovery;
 mod two_reinstalled_replicas;
@@ -104,7 +105,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 64] = [
+pub const ALL: [&Story; 71] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_job_that_recovers::SILENT_NODE,
@@ -164,6 +165,13 @@ pub const ALL: [&Story; 64] = [
     &nodes_return_as_they_are_given_up::STORY,
     &noded_dies_under_steps::STORY,
     &only_one_follower_gets_large_packets::STORY,
+    &repairs::LEADER_THEN_FOLLOWER,
+    &repairs::TWO_OF_FIVE,
+    &repairs::TWO_OF_THREE,
+    &repairs::REVERTED,
+    &repairs::HISTORY_OF_LEADER,
+    &repairs::ALL_HISTORIES,
+    &repairs::NO_EVIDENCE_NO_ROOM,
     &retries_that_must_not_be_carried_out::STORY,
     &the_dead_return_after_forced_recovery::STORY,
     &two_reinstalled_replicas::STORY,

@@ -25,13 +25,19 @@ pub(super) fn without_leader(seen: &[(&str, &Answer)]) -> Vec<String> {
         steps.push(format!("No answer from {}: start the controller there. A majority must run.", silent.join(", ")));
     }
     let pongs: Vec<&Pong> = seen.iter().filter_map(|(_, answer)| answer.pong()).collect();
-    let founded = pongs.iter().any(|pong| !pong.cluster_id.is_empty());
+    let founded = pongs.iter().any(|pong| !pong.cluster_id.is_empty()) || seen.iter().any(|(_, it)| it.lacks_store());
     if !pongs.is_empty() && !founded {
         steps.push(match pongs.len() == seen.len() {
             true => "The cluster does not exist yet. Create it with: muster init".to_owned(),
             // The controllers that do not answer may have the state of an existing cluster.
             false => "If this cluster is new, start all controllers, and then create it with: muster init".to_owned(),
         });
+    }
+    if seen.iter().any(|(_, answer)| answer.lacks_store()) {
+        steps.push(
+            "A repair needs a leader. Keep all stores, and see docs/operating/backup.md if a majority is lost."
+                .to_owned(),
+        );
     }
     // A broken link to a controller has a remark of its own.
     let is_link_broken = seen.iter().any(|(_, answer)| matches!(answer, Answer::Unreached { .. }));
@@ -48,8 +54,10 @@ pub(super) fn without_leader(seen: &[(&str, &Answer)]) -> Vec<String> {
 fn problem(name: &str, answer: &Answer) -> Option<String> {
     match answer {
         Answer::Refused(why) => Some(format!("{name} refuses: {why}")),
-        // A missing program of the site keeps no controller from leading.
-        Answer::Pong(pong) if pong.problems.iter().any(|problem| problem.need() != Need::SitePrograms) => {
+        // Neither a missing program of the site nor a damaged history keeps a controller from leading.
+        Answer::Pong(pong)
+            if pong.problems.iter().any(|it| !matches!(it.need(), Need::SitePrograms | Need::History)) =>
+        {
             tell_problems(name, &pong.problems)
         }
         _ => answer.silence_explained(name),

@@ -4,6 +4,7 @@ use muster_channel::CallError;
 use muster_dialect::date;
 use muster_fields::own::{AuditEntry, why_refused};
 use muster_fields::request::target;
+use muster_proto::audit::AUDIT_KINDS;
 use muster_proto::durable::AuditRow;
 use muster_proto::wire::{ListAudit, reply, request};
 use serde_json::json;
@@ -18,6 +19,7 @@ pub(super) const SUBCOMMANDS: &[Subcommand] =
     &[Subcommand::new("audit", run).about("", "show who changed what, when, and from which host").options(&[
         valued("user", "NAMES", "show only the actions of these users"),
         valued("job", "IDS", "show only the actions on these jobs"),
+        valued("kind", "KINDS", "show only entries of these kinds: controllers, automatic, admins, users, work"),
         valued("since", "TIME", "the start of the period, such as 2026-12-24T18:00 or now-2hours"),
         valued("until", "TIME", "the end of the period"),
         valued("limit", "N|all", "show only the newest N entries (default: 100, or all with --since)"),
@@ -26,6 +28,8 @@ pub(super) const SUBCOMMANDS: &[Subcommand] =
 
 /// Entries that are shown without `--limit` and `--since`.
 const LIMIT: usize = 100;
+/// Entries in a report of the doctor. A day with more of them is one long incident, whose end tells most.
+const TIMELINE_ENTRIES_MAX: usize = 1_000;
 
 #[derive(Debug, PartialEq)]
 struct Query {
@@ -60,6 +64,7 @@ fn run(arguments: &Arguments<'_>) -> u8 {
 fn read(arguments: &Arguments<'_>, now_ms: u64) -> Result<Query, String> {
     let mut filter = ListAudit { users: users(arguments)?, ..ListAudit::default() };
     filter.jobs = jobs(arguments)?.iter().map(|id| target(id).job_id).collect();
+    filter.kinds = arguments.value("kind").map(kinds).transpose()?.unwrap_or_default();
     if let Some(text) = arguments.value("since") {
         filter.start_ms = time_ms("--since", text, now_ms)?;
     }
@@ -77,9 +82,23 @@ pub(super) fn time_ms(option: &str, text: &str, now_ms: u64) -> Result<u64, Stri
     Ok(u64::try_from(seconds).unwrap_or(0).saturating_mul(1_000))
 }
 
+fn kinds(text: &str) -> Result<Vec<String>, String> {
+    let kinds: Vec<String> = text.split(',').map(str::to_owned).collect();
+    match kinds.iter().find(|kind| !AUDIT_KINDS.contains(&kind.as_str())) {
+        Some(unknown) => Err(format!("--kind: {unknown:?} is none of {}", AUDIT_KINDS.join(", "))),
+        None => Ok(kinds),
+    }
+}
+
 fn count(text: &str) -> Result<usize, String> {
     let number = if text == "all" { Some(usize::MAX) } else { text.parse().ok().filter(|number| *number > 0) };
     number.ok_or_else(|| format!("--limit: {text} is neither a positive number nor \"all\""))
+}
+
+/// What has happened to the controllers since this time, the oldest entry first.
+pub(super) async fn of_controllers(reach: &Reach, start_ms: u64) -> Result<Vec<AuditRow>, CallError> {
+    let filter = ListAudit { start_ms, kinds: vec!["controllers".to_owned()], ..ListAudit::default() };
+    Ok(fetch(reach, Query { filter, limit: TIMELINE_ENTRIES_MAX }).await?.0)
 }
 
 /// The entries, the oldest first, and whether older ones may match too.
@@ -90,7 +109,8 @@ async fn fetch(reach: &Reach, Query { mut filter, limit }: Query) -> Result<(Vec
         let reply::Body::Audit(list) = reach.client.call(request::Body::ListAudit(filter.clone())).await? else {
             return Err(unexpected());
         };
-        rows.extend(list.entries);
+        // A controller of the previous release ignores the kinds.
+        rows.extend(list.entries.into_iter().filter(|row| row.is_among(&filter.kinds)));
         filter.before = list.continue_before;
         if filter.before == 0 || rows.len() >= limit {
             rows.reverse();
@@ -130,7 +150,15 @@ mod tests {
         let filter = ListAudit { start_ms, end_ms, jobs: vec![3, 4], users: vec![0], ..ListAudit::default() };
         assert_eq!(query, Query { filter, limit: usize::MAX });
         assert_eq!(read(&[], NOW_MS).unwrap().limit, LIMIT);
-        for bad in [&["--since"][..], &["--until", "x"], &["--limit=0"], &["7"], &["--job", "a"]] {
+        for bad in [
+            &["--since"][..],
+            &["--until", "x"],
+            &["--limit=0"],
+            &["7"],
+            &["--job", "a"],
+            &["--kind="],
+            &["--kind=work,x"],
+        ] {
             assert!(read(bad, NOW_MS).is_err(), "{bad:?}");
         }
     }

@@ -1,6 +1,7 @@
 //! How fence operations are shown.
 
 use muster_fields::own::{Fence, Fences};
+use muster_proto::durable::FenceRow;
 use muster_proto::wire::{FenceList, FencePlan};
 use serde_json::json;
 
@@ -38,6 +39,14 @@ pub(super) fn as_text(list: &FenceList) -> String {
             "{lost} is lost: its jobs wait for LeaseSec, and for a majority of {witnesses} to answer\n"
         ));
     }
+    for device in Fences::from(list).failing_devices {
+        out.push_str(&format!("The device of {} at level {} fails: {}\n", device.node, device.level, device.error));
+    }
+    if list.are_probes_paused {
+        out.push_str(
+            "Several devices have failed alike, so others like them are not probed until one answers, or for a day\n",
+        );
+    }
     if list.fences.is_empty() {
         return out;
     }
@@ -55,12 +64,18 @@ pub(super) fn as_text(list: &FenceList) -> String {
             format!("{age_s}s"),
             by,
             row.why.clone(),
-            // The stored text has to stay, because all controllers must write the same rows.
-            row.word.replacen("called off by", "cancelled by", 1),
+            latest(row),
         ]);
     }
     out.push_str(&aligned(&rows));
     out
+}
+
+/// With the last error of the agents, if something else has happened since.
+fn latest(row: &FenceRow) -> String {
+    // The stored text has to stay, because all controllers must write the same rows.
+    let word = row.word.replacen("called off by", "cancelled by", 1);
+    if row.failure.is_empty() || row.failure == row.word { word } else { format!("{word} (before: {})", row.failure) }
 }
 
 pub(super) fn as_json(list: &FenceList) -> String {
@@ -97,7 +112,7 @@ pub(super) fn plan_text(name: &str, plan: &FencePlan) -> String {
 
 #[cfg(test)]
 mod tests {
-    use muster_proto::durable::{FenceRow, FenceState};
+    use muster_proto::durable::FenceState;
     use muster_proto::wire::FencePlanStep;
 
     use super::*;

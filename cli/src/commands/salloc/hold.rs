@@ -36,12 +36,23 @@ impl Held<'_> {
             Err(error) => return self.cannot_start(program, directory, &error).await,
         };
         let (status, revoked) = self.watch(&mut child, program.interactive, signals).await;
-        if !revoked {
-            self.reporter.info(&format!("Relinquishing job allocation {}", self.granted.job_id));
-            let wait_status = status.into_raw();
-            give_back(self.client, self.granted.sluid, wait_status.cast_unsigned()).await;
+        if revoked || self.relinquish(status.into_raw().cast_unsigned()).await {
+            return exit_code(status);
         }
-        exit_code(status)
+        exit_code(status).max(1)
+    }
+
+    /// Returns whether the job has ended.
+    async fn relinquish(&self, wait_status: u32) -> bool {
+        let id = self.granted.job_id;
+        self.reporter.info(&format!("Relinquishing job allocation {id}"));
+        let has_ended = give_back(self.client, self.granted.sluid, wait_status).await;
+        if !has_ended {
+            self.reporter.error(&format!(
+                "Unable to clean up job allocation {id}: no controller has confirmed its end. Run: scancel {id}"
+            ));
+        }
+        has_ended
     }
 
     async fn cannot_start(&self, program: &Program, directory: Option<&str>, error: &std::io::Error) -> u8 {
@@ -55,8 +66,7 @@ impl Held<'_> {
             }
             _ => self.reporter.error(&format!("_fork_command: Unable to exec command \"{name}\": {}", os_error(error))),
         }
-        self.reporter.info(&format!("Relinquishing job allocation {}", self.granted.job_id));
-        give_back(self.client, self.granted.sluid, 1 << 8).await;
+        self.relinquish(1 << 8).await;
         1
     }
 

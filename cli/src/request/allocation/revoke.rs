@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use muster_channel::CallError;
+use muster_dialect::errno;
 use muster_proto::durable::EndAllocation;
 use muster_proto::wire::{JobNow, WaitJob, reply, request, wait_job};
 
@@ -11,13 +13,19 @@ use crate::connect::{Client, Reporter};
 const PATIENCE_MS: u32 = 30_000;
 /// Pause after a request without an answer.
 const PAUSE: Duration = Duration::from_secs(1);
-/// How long the command stays for the cluster to take its allocation back; the job ends by itself after that.
+/// How long the command stays for the cluster to take its allocation back.
 const GIVE_BACK_WITHIN: Duration = Duration::from_secs(60);
 
-/// Ends the job with the wait status of what it was for. An error changes nothing for the user: the command is over.
-pub(crate) async fn give_back(client: &Client, sluid: u64, wait_status: u32) {
+/// Ends the job with the wait status of what it was for. Returns whether the job is known to have ended.
+pub(crate) async fn give_back(client: &Client, sluid: u64, wait_status: u32) -> bool {
     let end = request::Body::EndAllocation(EndAllocation { sluid, wait_status });
-    let _over = tokio::time::timeout(GIVE_BACK_WITHIN, client.call(end)).await;
+    match tokio::time::timeout(GIVE_BACK_WITHIN, client.call(end)).await {
+        Ok(Ok(_)) => true,
+        Ok(Err(CallError::Refused(failure))) => {
+            [errno::ESLURM_ALREADY_DONE.code, errno::ESLURM_INVALID_JOB_ID.code].contains(&failure.error)
+        }
+        Ok(Err(_)) | Err(_) => false,
+    }
 }
 
 /// Returns when the job has ended, or is not known any more. Meanwhile it prints the lines of `scontrol notify`.

@@ -61,7 +61,7 @@ pub(super) async fn follow(requester: &Requester, own: &OwnFiles) {
         });
         requester.controller.health.troubles.record(Witness::Controller, CHANGED_FILTER_SUBJECT, result);
         submits.next_look().await;
-        let Some(in_force) = requester.member.config().filter(|config| config.conf.uses(&JOB_SUBMIT)) else {
+        let Some(in_force) = requester.known().filter(|config| config.conf.uses(&JOB_SUBMIT)) else {
             refused = None;
             continue;
         };
@@ -117,7 +117,7 @@ async fn activate(requester: &Requester, path: &Path, base: Option<&str>, script
     // A host that had the script in force may return to an earlier one. On any other host, that is an old copy.
     if base != current
         && let Some(row) =
-            requester.history().iter().rfind(|row| row.files.as_ref().and_then(script_in) == Some(script))
+            requester.history().await.iter().rfind(|row| row.files.as_ref().and_then(script_in) == Some(script))
     {
         return Err(Obstacle::OldCopy(row.version));
     }

@@ -36,7 +36,7 @@ pub struct OwnFiles {
 /// Runs for as long as the controller.
 pub(crate) async fn follow_own_files(controller: Arc<ControllerContext>, files: OwnFiles) {
     // Until then the state directory has to stay empty, and there is no version to compare with.
-    let member = controller.until_member().await;
-    let requester = Requester { controller, member };
+    controller.until_member().await;
+    let requester = Requester { controller };
     tokio::join!(restart::follow(&requester, &files), filter::follow(&requester, &files));
 }

@@ -13,7 +13,7 @@ use muster_proto::wire::{Failure, HostConfig, ListHostConfigs, Reconfigure, repl
 use tokio::time::sleep;
 
 use super::edits::Obstacle;
-use crate::context::{ControllerContext, ReplicaContext};
+use crate::context::ControllerContext;
 
 /// Between two looks at a file. Unless a submit waits, it counts as completely written when two looks agree.
 pub(super) const LOOK_EVERY: Duration = Duration::from_millis(500);
@@ -25,7 +25,6 @@ const GIVE_UP: Duration = Duration::from_secs(30);
 /// See the module.
 pub(super) struct Requester {
     pub(super) controller: Arc<ControllerContext>,
-    pub(super) member: Arc<ReplicaContext>,
 }
 
 /// What has become of a request that was not refused.
@@ -40,8 +39,9 @@ impl Requester {
     /// The version in force. It waits for a leader, because this replica may lack later versions.
     pub(super) async fn in_force(&self) -> Arc<InForce> {
         loop {
-            if self.member.local.replica.read_index().await.is_ok()
-                && let Some(config) = self.member.config()
+            let member = self.controller.until_member().await;
+            if member.local.replica.read_index().await.is_ok()
+                && let Some(config) = member.config()
             {
                 return config;
             }
@@ -49,14 +49,19 @@ impl Requester {
         }
     }
 
+    /// The version that this replica knows, without a wait.
+    pub(super) fn known(&self) -> Option<Arc<InForce>> {
+        self.controller.member()?.config()
+    }
+
     /// The versions that the cluster keeps, oldest first.
-    pub(super) fn history(&self) -> Vec<ConfigRow> {
-        self.member.local.read(|cluster| cluster.configs.iter().cloned().collect())
+    pub(super) async fn history(&self) -> Vec<ConfigRow> {
+        self.controller.until_member().await.local.read(|cluster| cluster.configs.iter().cloned().collect())
     }
 
     pub(super) async fn send(&self, request: Reconfigure) -> Result<Sent, Obstacle> {
         let (base_version, why) = (request.base_version, request.why.clone());
-        match self.client().call(Body::Reconfigure(request)).await {
+        match self.client().await.call(Body::Reconfigure(request)).await {
             Ok(reply::Body::Done(done)) => {
                 tracing::info!(version = done.version, "a new version is in force: {why}");
                 for note in done.message.lines() {
@@ -76,7 +81,7 @@ impl Requester {
 
     /// What each controller says about its own files. `None`: it has not answered.
     pub(super) async fn files_of_controllers(&self) -> Vec<Option<HostConfig>> {
-        let client = &self.client();
+        let client = &self.client().await;
         let ask = |address: String| async move {
             match client.call_one(&address, Body::ListHostConfigs(ListHostConfigs { nodes: false })).await {
                 Ok(reply::Body::HostConfigs(list)) => list.hosts.into_iter().next(),
@@ -86,9 +91,9 @@ impl Requester {
         join_all(client.controllers().iter().cloned().map(ask)).await
     }
 
-    fn client(&self) -> Client {
+    async fn client(&self) -> Client {
         let controller = &self.controller;
-        let controllers = self.member.local.read(|cluster| {
+        let controllers = controller.until_member().await.local.read(|cluster| {
             cluster.replicas.iter().filter(|row| !row.retired).map(|row| row.client_address.clone()).collect()
         });
         let options = ClientOptions {

@@ -26,7 +26,7 @@ const REFUSAL_PAUSE_MAX: Duration = Duration::from_secs(600);
 /// Never returns.
 pub(super) async fn follow(requester: &Requester, own: &OwnFiles) {
     let controller = &requester.controller;
-    update(controller, &own.at_start, requester.in_force().await, requester.history()).await;
+    update(controller, &own.at_start, requester.in_force().await, requester.history().await).await;
     controller.own_files.path.get_or_init(|| own.path.clone());
     let mut result = activate(requester, &own.at_start).await;
     tracing::info!("the files beside {} are compared with the version in force", own.path.display());
@@ -37,7 +37,7 @@ pub(super) async fn follow(requester: &Requester, own: &OwnFiles) {
         let pause = if result.is_ok() { LOOK_AT_FILES_EVERY } else { LOOK_AT_WAITING_EVERY };
         let _ = timeout(pause, controller.own_files.new_version.notified()).await;
         let files = read_own(controller).await;
-        let Some(in_force) = requester.member.config() else { continue };
+        let Some(in_force) = requester.known() else { continue };
         let record = update(controller, &files, in_force.clone(), Vec::new()).await;
         let edited = record.edits(&files, &in_force.files).paths;
         // An edit after the start counts only at the next start.
@@ -74,7 +74,7 @@ fn explained(result: &Result<(), Obstacle>) -> Result<(), String> {
 async fn activate(requester: &Requester, own: &ConfigFiles) -> Result<(), Obstacle> {
     loop {
         let in_force = requester.in_force().await;
-        let record = update(&requester.controller, own, in_force.clone(), requester.history()).await;
+        let record = update(&requester.controller, own, in_force.clone(), requester.history().await).await;
         let edits = record.edits(own, &in_force.files);
         if edits.paths.is_empty() {
             return Ok(());
@@ -94,7 +94,7 @@ async fn send(
     edits: &Edits<'_>,
     in_force: &InForce,
 ) -> Result<Sent, Obstacle> {
-    let (files, doubt) = edits.judge(record, &requester.history())?;
+    let (files, doubt) = edits.judge(record, &requester.history().await)?;
     check_additions(&files, &in_force.files).await.map_err(Obstacle::Invalid)?;
     if let Some(doubt) = doubt
         && !has_majority(&requester.files_of_controllers().await, own, &edits.paths, &files, in_force)

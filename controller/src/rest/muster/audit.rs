@@ -51,5 +51,6 @@ async fn question(call: &RestCall) -> Result<ListAudit, Problem> {
         end_ms: time_ms("until")?.map_or(0, |ms| ms + 999),
         before: number(call, "before")?.unwrap_or(0),
         max_rows: number(call, "max_entries")?.map_or(ENTRIES, std::num::NonZeroU32::get),
+        kinds: Vec::new(),
     })
 }

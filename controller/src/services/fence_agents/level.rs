@@ -56,7 +56,7 @@ impl<'a> FenceLevel<'a> {
                 tracing::warn!(node = self.node, "the node is off, although the order has failed: {why}");
             }
         }
-        FenceResult { off, word: words.join("; ") }
+        FenceResult { off, word: words.join("; "), ..FenceResult::default() }
     }
 
     /// Tells all devices to switch the node on.
@@ -68,7 +68,7 @@ impl<'a> FenceLevel<'a> {
                 Err(why) => words.push(why),
             }
         }
-        FenceResult { off: false, word: words.join("; ") }
+        FenceResult { off: false, word: words.join("; "), ..FenceResult::default() }
     }
 
     /// Asks until the answer is off, but no longer than the device's time-out.

@@ -5,9 +5,11 @@
 
 mod agent;
 mod level;
+mod probe;
 mod process;
 
 pub use agent::{FenceAction, FenceAgents, FenceCall, FenceSaid, NoAgents};
 pub(crate) use level::FenceLevel;
+pub(crate) use probe::probe;
 pub use process::ProcessAgents;
 pub(crate) use process::password_thing;

@@ -19,5 +19,5 @@ mod unknown_user;
 pub(crate) use checks::HealthChecks;
 pub(crate) use site::{SiteChecks, Situation};
 pub(crate) use state_check::{READ_ONLY_COPY, StateStatus};
-pub(crate) use status::{Health, describe, reasons, severity, worst};
+pub(crate) use status::{Health, NEED_NAMES, describe, reasons, severity, worst};
 pub(crate) use troubles::Witness;

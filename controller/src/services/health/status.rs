@@ -18,6 +18,8 @@ pub(crate) struct Health {
     /// Set while this controller has less protection than its configuration asks for. It then serves only administrators.
     pub(crate) restriction: watch::Sender<Option<Problem>>,
     pub(crate) state_check: StateCheck,
+    /// What is wrong with the store, and why it is not repaired yet.
+    store: watch::Sender<Option<Problem>>,
     states: Mutex<BTreeMap<Need, HealthState>>,
     /// Why credentials cannot be checked now.
     no_credentials: watch::Sender<Option<String>>,
@@ -31,7 +33,24 @@ impl Health {
             Some(Problem { need: (*need).into(), why })
         };
         let restriction = self.restriction.borrow().clone();
-        self.states().iter().filter_map(problem).chain(restriction).chain(self.state_check.problem()).collect()
+        let others = [restriction, self.state_check.problem(), self.store_problem()];
+        self.states().iter().filter_map(problem).chain(others.into_iter().flatten()).collect()
+    }
+
+    pub(crate) fn store_problem(&self) -> Option<Problem> {
+        self.store.borrow().clone()
+    }
+
+    /// `need` is [`Need::Store`] or [`Need::History`]. A reason that stays the same is logged once.
+    pub(crate) fn set_store_problem(&self, need: Need, why: String) {
+        let problem = Some(Problem { need: need.into(), why: why.clone() });
+        if self.store.send_replace(problem.clone()) != problem {
+            tracing::error!(why, "{}", describe(need));
+        }
+    }
+
+    pub(crate) fn clear_store_problem(&self) {
+        self.store.send_replace(None);
     }
 
     /// The worst problem.
@@ -80,13 +99,15 @@ pub(crate) fn severity(need: Need) -> u8 {
         Need::None => 0,
         Need::Clock => 1,
         Need::Memory => 2,
-        Need::SitePrograms => 3,
-        Need::Disk => 4,
-        Need::NameService => 5,
-        Need::Certificates => 6,
-        Need::Authentication => 7,
-        Need::Workers => 8,
-        Need::CurrentState => 9,
+        Need::History => 3,
+        Need::SitePrograms => 4,
+        Need::Disk => 5,
+        Need::NameService => 6,
+        Need::Certificates => 7,
+        Need::Authentication => 8,
+        Need::Workers => 9,
+        Need::CurrentState => 10,
+        Need::Store => 11,
     }
 }
 
@@ -103,8 +124,25 @@ pub(crate) fn describe(need: Need) -> &'static str {
         Need::SitePrograms => "a program or script of the site cannot be run",
         Need::Workers => "the threads that serve requests make no progress",
         Need::CurrentState => "the state is not the one that the nodes follow",
+        Need::Store => "the store cannot be used, so this controller has no vote",
+        Need::History => "some rows of the store are damaged",
     }
 }
+
+/// Each need with its name in the metrics and in the audit.
+pub(crate) const NEED_NAMES: [(Need, &str); 11] = [
+    (Need::Authentication, "authentication"),
+    (Need::Certificates, "certificates"),
+    (Need::NameService, "name_service"),
+    (Need::Disk, "disk"),
+    (Need::Memory, "memory"),
+    (Need::Clock, "clock"),
+    (Need::SitePrograms, "site_programs"),
+    (Need::Workers, "workers"),
+    (Need::CurrentState, "current_state"),
+    (Need::Store, "store"),
+    (Need::History, "history"),
+];
 
 /// All `problems` on one line.
 pub(crate) fn reasons(problems: &[Problem]) -> String {

@@ -3,6 +3,7 @@
 //! ```text
 //! Client (retries) ─► Transport: one try at one controller ─► outcome
 //!    ├── last_controller: where the next command of this user begins
+//!    ├── refusals: whom to ask after a refused credential
 //!    ├── route: a relay through a follower, if the leader cannot be reached
 //!    └── watch, snapshot: streams that continue at another controller
 //! ```
@@ -12,6 +13,7 @@ mod last_controller;
 mod node;
 mod outcome;
 mod race;
+mod refusals;
 mod retries;
 mod route;
 mod snapshot;

@@ -16,7 +16,7 @@ const REFUSED_RETRY_MS: u32 = 200;
 /// "Resource temporarily unavailable", the error that Slurm shows then.
 const EAGAIN: u32 = 11;
 /// Slurm's "Protocol authentication error".
-const AUTHENTICATION_ERROR: u32 = 1007;
+pub(super) const AUTHENTICATION_ERROR: u32 = 1007;
 /// Slurm's errors for a credential that is invalid, and for one that has expired.
 pub(super) const CREDENTIAL_INVALID: u32 = 6000;
 pub(super) const CREDENTIAL_EXPIRED: u32 = 6001;

@@ -9,6 +9,7 @@ use tokio::time::{Instant, timeout};
 
 use super::last_controller::LastController;
 use super::outcome::{CREDENTIAL_EXPIRED, CREDENTIAL_INVALID, CallError, Outcome, unable};
+use super::refusals::{Next, Refusals};
 use super::route::{Route, STALL};
 use super::transport::{ClientOptions, Encoded, PAUSE_FIRST, Transport};
 use super::unary;
@@ -208,11 +209,12 @@ impl Client {
         let mut busy: Option<Failure> = None;
         let mut named: Vec<String> = Vec::new();
         let mut unreachable = None;
+        let mut refusals = Refusals::default();
         for turn in 0usize.. {
-            let preferred = next.take().unwrap_or_else(|| transport.nth(turn));
+            let preferred = next.take().unwrap_or_else(|| transport.nth(turn, started));
             let began = transport.now();
             let mut has_moved = false;
-            let (address, outcome) = match transport.connect(&preferred, times_named).await {
+            let (address, outcome) = match transport.connect(&preferred, times_named, refusals.refusers()).await {
                 Some(route) => tokio::select! {
                     biased;
                     outcome = self.try_once(&route, &question) => {
@@ -240,6 +242,23 @@ impl Client {
             if has_moved && next.as_ref() == Some(&address) {
                 patience = patience.saturating_mul(PATIENCE_FACTOR);
             }
+            if matches!(outcome, Outcome::Silent) {
+                question.on_silence(began);
+            }
+            let outcome = match refusals.after(&preferred, &address, &outcome, self.controllers()) {
+                Next::AsUsual => outcome,
+                Next::AskAtOnce(other) => {
+                    next = Some(other);
+                    continue;
+                }
+                Next::GiveUp(_) if question.may_be_done() && !refusals.are_majority_of(self.controllers()) => {
+                    Outcome::Silent
+                }
+                Next::GiveUp(failure) => {
+                    refusals = Refusals::default();
+                    Outcome::Answer(reply::Body::Failure(failure), None)
+                }
+            };
             match outcome.or_redirect(|| !question.may_be_done() && self.is_hopeless(started))? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => match &self.on_refused_credential {
                     Some(listener) if matches!(failure.error, CREDENTIAL_INVALID | CREDENTIAL_EXPIRED) => {
@@ -267,13 +286,12 @@ impl Client {
                     }
                 }
                 Outcome::NotSent => unreachable = Some((address, Instant::now())),
-                Outcome::Redirect(_) | Outcome::Renamed(_) | Outcome::Unable(_) => {}
+                Outcome::Redirect(_) | Outcome::Renamed(_) | Outcome::Unable(_) | Outcome::Silent => {}
                 Outcome::Busy(failure) => {
                     transport.hold_off(&failure).await;
                     busy = Some(failure);
                     next = Some(address);
                 }
-                Outcome::Silent => question.on_silence(began),
             }
             if started.elapsed() >= give_up {
                 return Err(match busy {

@@ -10,6 +10,7 @@ use tonic::Streaming;
 
 use super::dial::dial;
 use super::outcome::CallError;
+use super::refusals::is_about_credential;
 use super::retries::Client;
 use super::transport::{CONNECT, PAUSE_FIRST};
 use crate::REPLY_BYTES_MAX;
@@ -45,7 +46,7 @@ impl Client {
         let mut tried = 0;
         loop {
             let turn = first + tried;
-            if let Some(pieces) = self.open_snapshot(turn).await? {
+            if let Some(pieces) = self.open_snapshot(turn, started).await? {
                 return Ok((pieces, turn));
             }
             if started.elapsed() >= self.transport.options.give_up {
@@ -56,10 +57,14 @@ impl Client {
         }
     }
 
-    async fn open_snapshot(&self, turn: usize) -> Result<Option<Streaming<SnapshotPiece>>, CallError> {
+    async fn open_snapshot(
+        &self,
+        turn: usize,
+        started: Instant,
+    ) -> Result<Option<Streaming<SnapshotPiece>>, CallError> {
         let transport = &self.transport;
         let request = transport.encode(request::Body::SaveSnapshot(SaveSnapshot {}), |_| ());
-        let address = transport.nth(turn);
+        let address = transport.nth(turn, started);
         self.learn_name(&address).await;
         let signed = transport.sign(&address, &request).await?;
         let channel = dial(&transport.platform, &address, CONNECT);
@@ -79,11 +84,17 @@ impl Saving {
     /// # Errors
     /// [`CallError::Refused`], or [`CallError::Unreachable`] if the controller disconnected.
     pub async fn next(&mut self) -> Result<SnapshotPiece, CallError> {
-        let piece = timeout(SILENCE_MAX, self.pieces.message()).await;
-        match piece {
-            Ok(Ok(Some(SnapshotPiece { failure: Some(failure), .. }))) => Err(CallError::Refused(failure)),
-            Ok(Ok(Some(piece))) => Ok(piece),
-            _ => Err(CallError::Unreachable),
+        loop {
+            let failure = match timeout(SILENCE_MAX, self.pieces.message()).await {
+                Ok(Ok(Some(SnapshotPiece { failure: Some(failure), .. }))) => failure,
+                Ok(Ok(Some(piece))) => return Ok(piece),
+                _ => return Err(CallError::Unreachable),
+            };
+            // A refusal is the first message, so the next controller can take over unnoticed.
+            if !is_about_credential(&failure) || self.turn + 1 >= self.client.controllers().len() {
+                return Err(CallError::Refused(failure));
+            }
+            (self.pieces, self.turn) = self.client.begin_snapshot(self.turn + 1).await?;
         }
     }
 

@@ -34,8 +34,8 @@ const HOLD_OFF_MS_MAX: u64 = 10_000;
 /// A relayed connection takes no further requests after this time, so that the direct path is tried again.
 const RELAY_REUSE: Duration = Duration::from_secs(30);
 
-/// After so many tries, which take some seconds, the controllers may have moved.
-const TURNS_BEFORE_MOVE: usize = 30;
+/// After this time without an answer, the controllers may have moved.
+const SILENCE_BEFORE_MOVE: Duration = Duration::from_secs(3);
 
 /// Returns the name and the address of each controller, as they are configured now. It must not block.
 pub type CurrentControllers = Arc<dyn Fn() -> Vec<(String, String)> + Send + Sync>;
@@ -126,9 +126,9 @@ impl Transport {
     }
 
     /// The controller of this turn, in the order of the options from the one that answered last. Late turns also go to addresses that are new.
-    pub(super) fn nth(&self, turn: usize) -> String {
+    pub(super) fn nth(&self, turn: usize, started: Instant) -> String {
         let mut controllers = self.options.controllers.clone();
-        let current = self.current.as_ref().filter(|_| turn >= TURNS_BEFORE_MOVE);
+        let current = self.current.as_ref().filter(|_| started.elapsed() >= SILENCE_BEFORE_MOVE);
         for (name, address) in current.map(|current| current()).unwrap_or_default() {
             if !controllers.contains(&address) {
                 self.names.learn(&address, &name);
@@ -162,12 +162,8 @@ impl Transport {
         RouteFinder { platform, names, controllers: self.options.controllers.clone(), keep_alive: KEEP_ALIVE }
     }
 
-    pub(super) fn race<'a>(&'a self, preferred: &'a str, times_named: u32) -> Race<'a> {
-        Race { preferred, all: &self.options.controllers, times_named }
-    }
-
-    /// A connection to `preferred`, or to another controller if that one is silent.
-    pub(super) async fn connect(&self, preferred: &str, times_named: u32) -> Option<Route> {
+    /// A connection to `preferred`, or if that one is silent, to another controller that is not among `refusers`.
+    pub(super) async fn connect(&self, preferred: &str, times_named: u32, refusers: &[String]) -> Option<Route> {
         if let Some(warm) = self.warm_route().filter(|route| route.address == preferred) {
             return Some(warm);
         }
@@ -177,7 +173,8 @@ impl Transport {
             }
             Box::pin(self.routes().relayed(preferred)).await.ok()
         };
-        match self.race(preferred, times_named).run(&*self.platform.net, relayed).await? {
+        let all = Vec::from_iter(self.options.controllers.iter().filter(|it| !refusers.contains(it)).cloned());
+        match (Race { preferred, all: &all, times_named }).run(&*self.platform.net, relayed).await? {
             Winner::Direct(address, stream) => Some(self.routes().direct_over(address, Some(stream))),
             Winner::Relayed(route) => Some(route),
         }

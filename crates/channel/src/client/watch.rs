@@ -10,6 +10,7 @@ use tonic::Streaming;
 
 use super::dial::dial;
 use super::outcome::CallError;
+use super::refusals::is_about_credential;
 use super::retries::Client;
 use super::transport::{CONNECT, PAUSE_FIRST};
 use crate::REPLY_BYTES_MAX;
@@ -27,13 +28,15 @@ pub struct Watching {
     /// When the last message came, or the watch started.
     last_message: Instant,
     pause: Duration,
+    /// Refusals of the credential since the last message.
+    refusals: usize,
 }
 
 impl Client {
     /// Watches what `request` names.
     pub fn watch(&self, request: Watch) -> Watching {
         let (last_message, pause) = (Instant::now(), PAUSE_FIRST);
-        Watching { client: self.clone(), request, stream: None, turn: 0, last_message, pause }
+        Watching { client: self.clone(), request, stream: None, turn: 0, last_message, pause, refusals: 0 }
     }
 }
 
@@ -77,11 +80,15 @@ impl Watching {
                 self.client.transport.hold_off(&failure).await;
                 return Ok(None);
             }
+            Some(failure) if is_about_credential(&failure) && self.refusals + 1 < self.client.controllers().len() => {
+                self.refusals += 1;
+                return Ok(None);
+            }
             Some(failure) => return Err(CallError::Refused(failure)),
             None => {}
         }
         self.last_message = Instant::now();
-        self.pause = PAUSE_FIRST;
+        (self.pause, self.refusals) = (PAUSE_FIRST, 0);
         if watched.index != 0 {
             self.request.after_index = watched.index;
         }
@@ -91,7 +98,7 @@ impl Watching {
     async fn open(&self) -> Result<Option<Streaming<Watched>>, CallError> {
         let transport = &self.client.transport;
         let request = transport.encode(request::Body::Watch(self.request.clone()), |_| ());
-        let address = transport.nth(self.turn);
+        let address = transport.nth(self.turn, self.last_message);
         self.client.learn_name(&address).await;
         let signed = transport.sign(&address, &request).await?;
         let channel = dial(&transport.platform, &address, CONNECT);

@@ -118,7 +118,8 @@ impl FenceConf {
         }
     }
 
-    fn all_of(&self, node: &str) -> impl Iterator<Item = &FenceDevice> {
+    /// The devices of `node`, by level.
+    pub fn all_of(&self, node: &str) -> impl Iterator<Item = &FenceDevice> {
         self.of_node.get(node).into_iter().flatten().filter_map(|place| self.devices.get(*place))
     }
 }

@@ -8,6 +8,8 @@
 pub(super) enum Alert {
     NoLeader,
     ControllerDown,
+    NoMargin,
+    ControllersRefuseEachOther,
     ControllerCannotServe,
     DutyFails,
     TimeAhead,
@@ -22,6 +24,7 @@ pub(super) enum Alert {
     SlurmdTimeoutStands,
     NodePortsAreUnreached,
     FenceLinkFails,
+    FenceDeviceFails,
     JobsAreFrozen,
     AutomationIsPaused,
     AutomaticRuleWaits,

@@ -1,7 +1,7 @@
 //! Fence operations.
 
 use muster_proto::durable::{FenceRow, FenceState, RequestFence};
-use muster_proto::wire::FenceList;
+use muster_proto::wire::{FailingDevice, FenceList};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -30,6 +30,18 @@ pub struct Fences {
     now_ms: u64,
     /// The oldest first.
     fences: Vec<Fence>,
+    /// The devices whose last probe has failed.
+    pub failing_devices: Vec<FailingFenceDevice>,
+    /// Whether further devices are not probed, because several have failed alike.
+    are_probes_paused: bool,
+}
+
+/// A fence device that could not prove that its node is off.
+#[derive(Serialize, JsonSchema)]
+pub struct FailingFenceDevice {
+    pub node: String,
+    pub level: u32,
+    pub error: String,
 }
 
 /// One operation. A time is 0 until it has come.
@@ -54,6 +66,8 @@ pub struct Fence {
     why: String,
     /// The last answer of an agent, the obstacle, or the other proof.
     latest: String,
+    /// The answer of the agents in the last call that has failed.
+    failure: String,
     /// The time of the next try.
     next_ms: u64,
 }
@@ -78,7 +92,21 @@ impl From<&FenceList> for Fences {
             lost: list.lost.clone(),
             now_ms: list.now_ms,
             fences: list.fences.iter().map(Fence::from).collect(),
+            failing_devices: list.failing.iter().map(FailingFenceDevice::from).collect(),
+            are_probes_paused: list.are_probes_paused,
         }
+    }
+}
+
+impl From<&FailingDevice> for FailingFenceDevice {
+    fn from(device: &FailingDevice) -> Self {
+        let error = match device.is_distrusted {
+            true => {
+                format!("{} has said \"off\" while the node ran, and gives no proof until it says \"on\"", device.agent)
+            }
+            false => device.error.clone(),
+        };
+        Self { node: device.node.clone(), level: device.level, error }
     }
 }
 
@@ -99,6 +127,7 @@ impl From<&FenceRow> for Fence {
             forced: row.force,
             why: row.why.clone(),
             latest: row.word.clone(),
+            failure: row.failure.clone(),
             next_ms: row.next_ms,
         }
     }

@@ -104,7 +104,8 @@ pub(super) fn leader_of(list: &ReplicaList) -> Option<&str> {
 
 /// The controllers that answer, and belong to a cluster.
 fn members(pinged: &[ControllerAnswer]) -> impl Iterator<Item = (&str, &Pong)> {
-    let answered = pinged.iter().filter_map(|(name, _, answer)| Some((name.as_str(), answer.pong()?)));
+    let with_store = pinged.iter().filter(|(_, _, answer)| !answer.lacks_store());
+    let answered = with_store.filter_map(|(name, _, answer)| Some((name.as_str(), answer.pong()?)));
     answered.filter(|(_, pong)| !pong.cluster_id.is_empty())
 }
 

@@ -20,6 +20,7 @@ pub fn word(kind: Kind) -> &'static str {
         Kind::TimeoutStopped => "timeout_stopped",
         Kind::PortUnreached => "port_unreached",
         Kind::FenceFailed => "fence_failed",
+        Kind::FenceDeviceFails => "fence_device_fails",
         Kind::Frozen => "frozen",
     }
 }
@@ -65,6 +66,10 @@ pub(super) fn fault(leader: &str, finding: &NodeFinding) -> Option<Fault> {
                 "Controller {peer} has failed to fence {nodes}. The jobs there wait only while every controller fails."
             );
             link(Alert::FenceLinkFails, what)
+        }
+        Kind::FenceDeviceFails => {
+            let what = format!("A fence device of {nodes} fails, so it could not prove that its node is off.");
+            Fault { check: Check::Fencing, advice: Advice::MEND_DEVICE, ..link(Alert::FenceDeviceFails, what) }
         }
         Kind::Frozen => {
             let what = format!(

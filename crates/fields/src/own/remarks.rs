@@ -7,8 +7,9 @@ use std::collections::BTreeSet;
 use muster_proto::wire::ReplicaList;
 
 use super::alerts::Alert;
+use super::doctor::Advice;
 use super::outage::running_jobs_without_leader;
-use super::status::{ControllerAnswer, Replica};
+use super::status::{Answer, ControllerAnswer, REMOVED, Replica, was_removed};
 use super::{automation, links, node_findings};
 
 /// The first finding of a cluster without a leader.
@@ -39,6 +40,7 @@ pub(super) fn all(list: Option<&ReplicaList>, lines: &[Replica], pinged: &[Contr
     let mut remarks = Vec::new();
     if list.is_some() {
         remarks.extend(voters(lines));
+        remarks.extend(pinged.iter().filter_map(|answer| of_answer(pinged, answer)));
     }
     remarks.extend(lines.iter().flat_map(of_replica));
     if let Some(ahead_s @ 1..) = list.map(|list| list.time_ahead_s) {
@@ -60,21 +62,47 @@ pub(super) fn without_leader(pinged: &[ControllerAnswer]) -> Vec<Remark> {
     texts.map(|text| Remark::finding(Alert::NoLeader, text)).collect()
 }
 
+/// The voters, and how many of them answer.
+pub(super) struct Votes {
+    voters: usize,
+    answers: usize,
+}
+
+impl Votes {
+    pub(super) fn of(lines: &[Replica]) -> Self {
+        let answers = |line: &&Replica| line.votes && matches!(line.role.as_str(), "leader" | "follower");
+        // A voter acknowledges no change before it has its copy of the state.
+        let answers = lines.iter().filter(answers).filter(|line| copy(line).is_none()).count();
+        Self { voters: lines.iter().filter(|line| line.votes).count(), answers }
+    }
+
+    pub(super) fn margin(&self) -> Option<usize> {
+        self.answers.checked_sub(self.voters / 2 + 1)
+    }
+}
+
 fn voters(lines: &[Replica]) -> Option<Remark> {
-    let voters = lines.iter().filter(|line| line.votes).count();
+    let votes @ Votes { voters, answers } = Votes::of(lines);
     if voters == 0 {
         return None;
     }
-    let answers = |line: &&Replica| line.votes && matches!(line.role.as_str(), "leader" | "follower");
-    // A voter acknowledges no change before it has its copy of the state.
-    let answers = lines.iter().filter(answers).filter(|line| copy(line).is_none()).count();
-    let more = match answers.checked_sub(voters / 2 + 1) {
-        None => "that is no majority, so nothing can be changed".to_owned(),
-        Some(0) => "no further controller may fail".to_owned(),
-        Some(spare) => format!("{spare} more may fail"),
+    let (more, alert) = match votes.margin() {
+        None => ("that is no majority, so nothing can be changed".to_owned(), Alert::NoMargin),
+        Some(0) => ("no further controller may fail".to_owned(), Alert::NoMargin),
+        Some(spare) => (format!("{spare} more may fail"), Alert::ControllerDown),
     };
     let text = format!("{answers} of {voters} voters answer: {more}.");
-    Some(if answers < voters { Remark::finding(Alert::ControllerDown, text) } else { Remark::note(text) })
+    Some(if answers < voters { Remark::finding(alert, text) } else { Remark::note(text) })
+}
+
+/// What only the controller's answer to this host shows, or the leader's answer about it.
+fn of_answer(pinged: &[ControllerAnswer], (name, _, answer): &ControllerAnswer) -> Option<Remark> {
+    if was_removed(pinged, name) {
+        let text = format!("{name}: {REMOVED}. To do: {}.", Advice::REPLACE_STORE.text());
+        return Some(Remark::finding(Alert::ControllerDown, text));
+    }
+    let Answer::Refused(why) = answer else { return None };
+    Some(Remark::finding(Alert::ControllersRefuseEachOther, format!("{name} does not accept this host: {why}.")))
 }
 
 fn of_replica(line: &Replica) -> Vec<Remark> {
@@ -82,7 +110,8 @@ fn of_replica(line: &Replica) -> Vec<Remark> {
     let mut remarks = Vec::new();
     if line.role == "distrusted" {
         let text = format!(
-            "{name} has lost data that it had synced, so its disk is unreliable. Replace the disk, and run: muster replica replace {name}"
+            "{name} lacks entries that it had acknowledged, as after a reverted disk. If it does not repair itself, {}.",
+            Advice::MEND_STORE.text()
         );
         remarks.push(Remark::finding(Alert::ReplicaLostData, text));
     }

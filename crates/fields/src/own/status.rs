@@ -8,6 +8,8 @@ use super::remarks::{self, Remark};
 
 /// Within this time, the leader normally hears each follower several times, ms.
 pub const QUIET_MS: u64 = 500;
+/// The role of a controller whose store cannot be used.
+const WITHOUT_STORE: &str = "without a store";
 
 /// The controllers of a cluster. Without a leader, the id and the numbers are null.
 #[derive(Serialize, JsonSchema)]
@@ -91,6 +93,11 @@ impl Answer {
         }
     }
 
+    /// Whether the controller runs without a vote, because its store cannot be used.
+    pub fn lacks_store(&self) -> bool {
+        self.pong().is_some_and(|pong| pong.problems.iter().any(|problem| problem.need() == Need::Store))
+    }
+
     /// Whether this host has tried to reach the controller, and neither it nor a controller has heard from it.
     pub fn is_silence(&self) -> bool {
         matches!(self, Self::Hung | Self::None)
@@ -113,6 +120,15 @@ impl Answer {
 /// Name, address, and what it answers this host.
 pub type ControllerAnswer = (String, String, Answer);
 
+pub(super) const REMOVED: &str = "its store was removed from the cluster, and is not admitted again";
+
+/// Whether the leader says that the store of the controller `name` was removed, and that controller has no new one.
+pub(super) fn was_removed(pinged: &[ControllerAnswer], name: &str) -> bool {
+    let pongs = || pinged.iter().filter_map(|(of, _, answer)| Some((of, answer.pong()?)));
+    let has_new_store = pongs().any(|(of, pong)| of == name && pong.cluster_id.is_empty());
+    !has_new_store && pongs().any(|(_, pong)| pong.leader && pong.removed.iter().any(|removed| removed == name))
+}
+
 impl Status {
     /// `list`: the leader's answer, if there is one.
     pub fn new(cluster: &str, list: Option<&ReplicaList>, pongs: &[ControllerAnswer]) -> Self {
@@ -133,6 +149,11 @@ impl Status {
             remarks,
         }
     }
+
+    /// How many more voters may fail. `None`: fewer than a majority answer.
+    pub fn margin(&self) -> Option<usize> {
+        remarks::Votes::of(&self.replicas).margin()
+    }
 }
 
 /// Says what the problems of the controller `name` mean. One that lacks only programs of the site still serves.
@@ -140,8 +161,14 @@ pub fn tell_problems(name: &str, problems: &[Problem]) -> Option<String> {
     if problems.is_empty() {
         return None;
     }
-    let serves = problems.iter().all(|problem| problem.need() == Need::SitePrograms);
-    let what = if serves { "cannot run a program or script of the site" } else { "cannot serve" };
+    let only = |need| problems.iter().all(|problem| problem.need() == need);
+    let what = if only(Need::SitePrograms) {
+        "cannot run a program or script of the site"
+    } else if only(Need::History) {
+        "has damaged rows"
+    } else {
+        "cannot serve"
+    };
     Some(format!("{name} {what}: {}", reasons(problems)))
 }
 
@@ -161,6 +188,7 @@ fn merge(list: Option<&ReplicaList>, pongs: &[ControllerAnswer]) -> Vec<Replica>
             (None, _) if matches!(answer, Answer::Refused(_)) => "refuses",
             (None, _) if matches!(answer, Answer::NotAsked(_) | Answer::Unresolved(_)) => "not asked",
             (None, _) => "unreachable",
+            (Some(_), _) if answer.lacks_store() => WITHOUT_STORE,
             (Some(pong), _) if pong.cluster_id.is_empty() => "waits to be admitted",
             (Some(pong), Some(list)) if is_foreign(pong, list) => "of another cluster",
             // It keeps running until it learns that it was removed. Its vote does not count any more.
@@ -201,6 +229,10 @@ fn is_foreign(pong: &Pong, list: &ReplicaList) -> bool {
 /// Adds the replica's own answer to this host to what the cluster reported about it.
 fn add_own_view(line: &mut Replica, answer: &Answer) {
     match answer.pong() {
+        Some(pong) if answer.lacks_store() => {
+            line.role = WITHOUT_STORE.to_owned();
+            (line.problems, line.problems_told) = (reasons(&pong.problems), tell_problems(&line.name, &pong.problems));
+        }
         // Its store was deleted recently, and the leader still reports the old replica.
         Some(pong) if pong.cluster_id.is_empty() => line.role = "waits to be admitted".to_owned(),
         Some(pong) if line.version.is_empty() => line.version = pong.version.clone(),
@@ -349,6 +381,6 @@ mod tests {
         let lines: Vec<Replica> = list.replicas.iter().map(of_replica).collect();
         let told = remarks(Some(&list), &lines);
         assert_eq!(told[0], "2 of 3 voters answer: no further controller may fail.");
-        assert!(told[1].ends_with("muster replica replace c"), "{told:?}");
+        assert!(told[1].starts_with("c lacks entries that it had acknowledged"), "{told:?}");
     }
 }

@@ -36,6 +36,7 @@ known! {
         Import ImportedNodeTime ImportedResources ImportedRun ImportedUsage MoveStage SlurmMove NodeSpan
         JobNotice
         AdvanceFeed BeginStageIn Buffer BufferRequest FinishBufferCall FeedCounts ArchivePart EditHistory SetTimeBack StoredRow TimeCorrections
+        DeviceProbe FenceProbeRow RecordFenceProbe RecordReplicaHealth Repair ReplicaCondition RetireForRepair
         AuditRow CodedRefusal Logging QueueTimes RecordAudit SetLogging
         ActOnIdleGpus FailedTask GpuRecording IdleGpus LaunchError LaunchPause Profile ProfileInterval Recording Recordings StepRecording
         IdleNode JobMemory
@@ -75,6 +76,7 @@ known! {
         AskHostConfig HostConfig HostConfigList ListHostConfigs NewConfig
         Summoned Summons
         DaemonStatus ListTriggers TriggerList ReadCrontab RebootNode RunHelpers
+        FailingDevice
         AuditList ListAudit
         ListPowerRules PowerRuleInfo PowerRuleList
         ClusterDescription DescribeCluster Enroll Enrolled JoinTokenList ListJoinTokens

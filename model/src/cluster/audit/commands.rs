@@ -6,7 +6,7 @@ use muster_proto::durable::set_automation::Change;
 use muster_proto::durable::{AutomaticRule, JoinRole};
 use muster_proto::join_token::id_of;
 
-use super::{accounts, jobs, site};
+use super::{accounts, controllers, jobs, site};
 use crate::cluster::description::Description;
 use crate::cluster::tables::cluster::Cluster;
 
@@ -24,6 +24,8 @@ impl Cluster {
             Body::RetireReplica(it) => {
                 of("remove-replica").optional("name", self.replicas.get(&it.replica).map(|row| &row.name))
             }
+            Body::RetireForRepair(it) => controllers::repair(self, it)?,
+            Body::RecordReplicaHealth(it) => controllers::health(self, it)?,
             Body::BeginGeneration(it) => of("restore").field("generation", it.generation).field("replica", &it.name),
             Body::AdoptAttempts(it) => of("adopt").node(self, it.node).field("attempts", it.attempts.len()),
             Body::EndAdoption(it) => of("end-adoption").why(&it.why),
@@ -108,6 +110,7 @@ impl Cluster {
             Body::BeginFenceCall(it) => of("call-fence-agents").fence(self, it.fence).field("call", it.call),
             // The words of agents may quote their parameters.
             Body::EndFenceCall(it) => of("fence-result").fence(self, it.fence).field("off", it.off),
+            Body::RecordFenceProbe(it) => site::fence_probe(self, it)?,
             Body::CloseFence(it) => of("close-fence").fence(self, it.fence).flag("powered_on", it.powered_on),
 
             Body::UpdatePartition(it) => site::partition(it),

@@ -10,6 +10,7 @@
 
 mod accounts;
 mod commands;
+mod controllers;
 mod jobs;
 mod record;
 mod site;

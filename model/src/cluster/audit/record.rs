@@ -6,6 +6,7 @@ use muster_proto::durable::{Answer, AuditRow, Channel, CodedRefusal, Origin, Rec
 
 use crate::cluster::command_result::is_admin;
 use crate::cluster::description::{Description, shortened};
+use crate::cluster::feature::Feature;
 use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::audit::AuditSeries;
 use crate::cluster::tables::changes::Event;
@@ -27,6 +28,10 @@ impl Cluster {
         let (series, first_event) = (series_of(origin, body), self.events.len());
         let outcome = carry_out(self);
         match &outcome {
+            Outcome::Done(answer) if self.is_fence_held_back(body, answer) => {
+                let said = Description { action: "hold-back-fence".to_owned(), ..description };
+                self.write_entry(series, origin, said.why(&answer.message), answer, first_event);
+            }
             Outcome::Done(answer) => self.write_entry(series, origin, description, answer, first_event),
             Outcome::Rejected(answer) if series != AuditSeries::Cluster => {
                 self.write_entry(series, origin, description, answer, first_event);
@@ -34,6 +39,10 @@ impl Cluster {
             _ => {}
         }
         outcome
+    }
+
+    fn is_fence_held_back(&self, body: &Body, answer: &Answer) -> bool {
+        matches!(body, Body::BeginFenceCall(_)) && answer.count == 0 && self.has(Feature::FenceProbes)
     }
 
     fn write_entry(&mut self, series: AuditSeries, origin: &Origin, said: Description, answer: &Answer, first: usize) {

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use muster_proto::durable::name_list_change::How;
 use muster_proto::durable::{
-    AdvancePower, ApplyConfig, ConfigFile, NameListChange, PowerRule, PutReservation, RegisterNode, ReservationFlag,
-    SetLogging, Trigger, UpdateNode, UpdatePartition, UpdatePowerExclusions,
+    AdvancePower, ApplyConfig, ConfigFile, NameListChange, PowerRule, ProbeAnswer, PutReservation, RecordFenceProbe,
+    RegisterNode, ReservationFlag, SetLogging, Trigger, UpdateNode, UpdatePartition, UpdatePowerExclusions,
 };
 
 use crate::cluster::description::{Description, shortened};
@@ -115,6 +115,23 @@ pub(super) fn power(cluster: &Cluster, command: &AdvancePower) -> Option<Descrip
     };
     let said = lists.iter().fold(Description::of("power"), |said, (key, nodes)| said.field(key, names(nodes)));
     lists.iter().any(|(_, nodes)| !nodes.is_empty()).then_some(said)
+}
+
+/// Only a device that begins to fail, or works again, has an entry. The error may quote its parameters, and is left out.
+pub(super) fn fence_probe(cluster: &Cluster, command: &RecordFenceProbe) -> Option<Description> {
+    let result = |answer| match answer {
+        ProbeAnswer::On | ProbeAnswer::Off => "works",
+        ProbeAnswer::Failed => "fails",
+        ProbeAnswer::FalselyOff => "falsely-off",
+    };
+    let probes = cluster.fence_probes.get(&command.node).into_iter().flat_map(|row| &row.devices);
+    let before = probes.filter(|probe| probe.device == command.device).map(|probe| probe.answer()).next();
+    if result(before.unwrap_or(ProbeAnswer::On)) == result(command.answer()) {
+        return None;
+    }
+    let level = cluster.fence_device(&command.node, &command.device)?.level;
+    let said = Description::of("probe-fence-device").field("node", &command.node).field("level", level);
+    Some(said.field("result", result(command.answer())))
 }
 
 /// A node registers with each new leader. Only a new boot, spool or version has an entry.

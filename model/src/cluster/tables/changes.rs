@@ -86,11 +86,13 @@ pub enum Table {
     Trust = 124,
     /// At most one row, key empty: `AutomationRow`.
     Automation = 126,
+    /// Key: name of the node: `FenceProbeRow`.
+    FenceProbes = 156,
 }
 
 impl Table {
     /// Every table, in the order of a snapshot.
-    pub const ALL: [Table; 40] = [
+    pub const ALL: [Table; 41] = [
         Table::Meta,
         Table::Config,
         Table::Replicas,
@@ -131,6 +133,7 @@ impl Table {
         Table::PowerRules,
         Table::Trust,
         Table::Automation,
+        Table::FenceProbes,
     ];
 
     /// The table with this number.

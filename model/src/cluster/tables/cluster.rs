@@ -5,8 +5,8 @@ use std::sync::{Arc, OnceLock};
 
 use muster_dialect::conf::parameters::{DRAGONFLY, EXTRA_CONSTRAINTS, TOPO_OPTIONAL};
 use muster_proto::durable::{
-    AdoptionRow, ArrayMailRow, AutomationRow, ConfigRow, Counters, JoinTokenRow, MetaRow, PowerRule, ReplicaRow,
-    TriggerRow, Trust, WorkRow,
+    AdoptionRow, ArrayMailRow, AutomationRow, ConfigRow, Counters, FenceProbeRow, JoinTokenRow, MetaRow, PowerRule,
+    ReplicaRow, TriggerRow, Trust, WorkRow,
 };
 
 use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
@@ -66,6 +66,8 @@ pub struct Cluster {
     pub records: RecordTable,
     /// Fence operations.
     pub fences: FenceTable,
+    /// The last answers of the fence devices, by node.
+    pub fence_probes: Rows<FenceProbeRow>,
     /// Reservations.
     pub reservations: ReservationTable,
     /// Rules of `muster power`, by name.

@@ -53,6 +53,7 @@ impl Cluster {
             Table::Automation => self.automation.encode(key),
             Table::Nodes => Some(self.nodes.stored(u32::parse(key)?)?.encode_to_vec()),
             Table::PowerRules => self.power_rules.encode(key),
+            Table::FenceProbes => self.fence_probes.encode(key),
             Table::Partitions => self.partitions.changes.encode(key),
             Table::Jobs => Some(self.jobs.rows.get(&u64::parse(key)?)?.encode()),
             Table::Requests => self.requests.encode(key),
@@ -109,6 +110,7 @@ impl Cluster {
             Table::Trust => _ = self.trust.load(key, value)?,
             Table::Automation => _ = self.automation.load(key, value)?,
             Table::PowerRules => _ = self.power_rules.load(key, value)?,
+            Table::FenceProbes => _ = self.fence_probes.load(key, value)?,
             Table::Partitions => _ = self.partitions.changes.load(key, value)?,
             Table::Adoptions => _ = self.adoptions.load(key, value)?,
             Table::Work => _ = self.work.load(key, value)?,
@@ -218,7 +220,7 @@ impl Cluster {
         let rest = rest.chain(self.adoptions.stored());
         let rest = rest.chain(self.calls.rows.stored());
         let rest = rest.chain(self.join_tokens.stored());
-        let rest = rest.chain(self.power_rules.stored());
+        let rest = rest.chain(self.power_rules.stored()).chain(self.fence_probes.stored());
         let rest = rest.chain(self.trust.stored()).chain(self.automation.stored());
         let rest = rest.chain(self.array_mails.stored());
         let rest = rest.chain(self.triggers.stored());

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use muster_proto::durable::{
-    AdoptionRow, ArrayMailRow, AutomationRow, CallRow, ConfigRow, CrontabRow, FenceRow, JoinTokenRow, OutboxRow,
-    PartitionRow, PowerRule, RecordRow, ReplicaRow, ReservationRow, TriggerRow, Trust, WorkRow,
+    AdoptionRow, ArrayMailRow, AutomationRow, CallRow, ConfigRow, CrontabRow, FenceProbeRow, FenceRow, JoinTokenRow,
+    OutboxRow, PartitionRow, PowerRule, RecordRow, ReplicaRow, ReservationRow, TriggerRow, Trust, WorkRow,
 };
 use prost::Message;
 
@@ -77,6 +77,7 @@ stored! {
     OutboxRow: Outbox by u64,
     RecordRow: Records by u64,
     FenceRow: Fences by u64,
+    FenceProbeRow: FenceProbes by String,
     CrontabRow: Crontabs by u32,
     TriggerRow: Triggers by u64,
     ArrayMailRow: ArrayMails by u64,

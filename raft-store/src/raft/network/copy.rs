@@ -116,7 +116,13 @@ impl Link {
         let (blocks, fault) = (self.network.store_blocks, self.network.fault.clone());
         let chunks = stream::unfold((sender, progress, fault), move |(mut sender, progress, fault)| async move {
             let read = run_in_background(blocks, "raft-copy", move || Ok((sender.next()?, sender))).await;
-            let (chunk, sender) = read.inspect_err(|error| fault.set(format!("rows: {error}"))).ok()?;
+            if let Err(error) = &read
+                && error.kind() != crate::store::CLOSED
+                && !fault.note_row_damage(error)
+            {
+                fault.set_error("rows", error);
+            }
+            let (chunk, sender) = read.ok()?;
             let chunk = chunk?;
             progress.send_modify(|progress| {
                 progress.sent_bytes += chunk.len() as u64;

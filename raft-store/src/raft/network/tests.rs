@@ -112,7 +112,7 @@ async fn a_peer_that_lost_acknowledged_entries_is_unreachable_for_this_leadershi
     assert_eq!(link.network.acknowledgements.distrusted(3), []);
     // It had acknowledged entry 9.
     assert_eq!(result(&mut link, &peer, append(vote, at(2, 9), 0), conflict()).await, "unreachable");
-    assert_eq!(link.network.acknowledgements.distrusted(3), [2]);
+    assert!(matches!(link.network.acknowledgements.distrusted(3)[..], [(2, _)]));
     assert_eq!(result(&mut link, &peer, append(vote, at(2, 5), 4), SUCCESS).await, "unreachable");
     // A higher vote counts from any peer.
     let higher = Err(AppendError::HigherVote(Vote::new_committed(4, 3)));

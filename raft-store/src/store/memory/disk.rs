@@ -9,7 +9,7 @@ use super::log::LogImage;
 use super::rows::RowsImage;
 use super::store::MemoryStore;
 use crate::errors::OpenError;
-use crate::identity::StoreState;
+use crate::identity::{Identity, StoreState};
 use crate::splitmix64;
 use crate::store::{Fact, LogOp, Watermark, closed, failure};
 
@@ -26,6 +26,7 @@ impl std::fmt::Debug for MemoryDisk {
     }
 }
 
+#[derive(Clone)]
 pub(super) struct Contents {
     /// It grows with each crash and each start. A handle works only in the epoch in which it was opened.
     pub(super) epoch: u64,
@@ -43,6 +44,8 @@ pub(super) struct Contents {
     pub(super) free_bytes: u64,
     pub(super) failing: Option<String>,
     pub(super) failing_syncs: Option<String>,
+    pub(super) predecessor: Option<Identity>,
+    pub(super) generation_of_loss: Option<u64>,
 }
 
 /// The size of the disk for [`crate::Room`]. Writes do not use up its space.
@@ -72,6 +75,8 @@ impl MemoryDisk {
             free_bytes: TOTAL_BYTES,
             failing: None,
             failing_syncs: None,
+            predecessor: None,
+            generation_of_loss: None,
         };
         MemoryDisk { contents: Arc::new(Mutex::new(contents)) }
     }

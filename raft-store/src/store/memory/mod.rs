@@ -5,6 +5,7 @@
 
 mod disk;
 mod log;
+mod repair;
 mod rows;
 mod store;
 

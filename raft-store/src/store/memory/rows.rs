@@ -22,9 +22,18 @@ pub(super) struct RowsImage {
 pub(super) struct Rows {
     tables: BTreeMap<u8, Arc<BTreeMap<Vec<u8>, Bytes>>>,
     applied: Option<AppliedRecord>,
+    /// A table whose reads fail, and how.
+    pub(super) fault: Option<(Table, io::ErrorKind)>,
 }
 
 impl Rows {
+    fn check(&self, table: Table) -> io::Result<()> {
+        match self.fault {
+            Some((spoiled, kind)) if spoiled == table => Err(io::Error::new(kind, format!("{table:?} cannot be read"))),
+            _ => Ok(()),
+        }
+    }
+
     fn write(&mut self, rows: &[Row]) {
         for row in rows {
             let table = Arc::make_mut(self.tables.entry(row.table as u8).or_default());
@@ -51,6 +60,10 @@ impl MemoryRows {
         self.handle.read(|contents| contents.places.get(&self.place).map(read))?.ok_or_else(closed)
     }
 
+    fn read_table<T>(&self, table: Table, read: impl FnOnce(&RowsImage) -> T) -> io::Result<T> {
+        self.read(|image| image.written.check(table).map(|()| read(image)))?
+    }
+
     fn change<T>(&self, change: impl FnOnce(&mut RowsImage) -> T) -> io::Result<T> {
         let changed = self.handle.write(|contents| contents.places.get_mut(&self.place).map(change))?;
         changed.ok_or_else(closed)
@@ -70,20 +83,20 @@ impl RowFiles for MemoryRows {
     }
 
     fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
-        self.read(|image| {
+        self.read_table(table, |image| {
             image.written.tables.get(&(table as u8)).and_then(|rows| rows.get(key)).map(|value| value.to_vec())
         })
     }
 
     fn range(&self, table: Table, from: &[u8], to: Option<&[u8]>, limit: usize) -> io::Result<Vec<KeyAndValue>> {
-        self.read(|image| {
+        self.read_table(table, |image| {
             let wanted = image.written.from(table, from).take_while(|(key, _)| to.is_none_or(|to| &key[..] < to));
             wanted.take(limit).map(|(key, value)| (key.clone(), value.to_vec())).collect()
         })
     }
 
     fn visit(&self, table: Table, from: &[u8], to: &[u8], visit: &mut RowVisitor<'_>) -> io::Result<()> {
-        self.read(|image| {
+        self.read_table(table, |image| {
             for (key, value) in image.written.from(table, from) {
                 if &key[..] >= to || visit(key, value).is_break() {
                     break;
@@ -126,6 +139,7 @@ impl RowView for MemoryView {
     }
 
     fn scan(&self, table: Table, after: Option<&[u8]>, bytes_max: usize) -> io::Result<Vec<KeyAndValue>> {
+        self.rows.check(table)?;
         let from = after.unwrap_or_default();
         let rows = self.rows.from(table, from).filter(|(key, _)| Some(&key[..]) != after);
         let mut bytes = 0;

@@ -245,7 +245,7 @@ mod tests {
         assert_eq!(read("drain n1 --wait=1"), "--wait takes no value");
         assert_eq!(read("drain n1 --json"), "muster drain has no option --json");
         assert_eq!(read("config show --force"), "muster config show has no option --force");
-        assert_eq!(read("node confirm-dead n1"), "--why is missing\nusage: muster node confirm-dead NODE --why TEXT");
+        assert_eq!(read("node confirm-dead n1"), "--why is missing\nusage: muster node confirm-dead NODES --why TEXT");
         assert_eq!(read("replica add"), "usage: muster replica add NAME");
         assert_eq!(read("replica fly").lines().count(), 5);
         assert!(read("fly").starts_with("no such command: fly\n"));

@@ -148,6 +148,8 @@ async fn examine(
             findings.add(Check::Nodes, Level::Failed, "this host", &why.to_string(), advice);
             return findings;
         }
+        // Each refusal has its finding, and says nothing about a leader.
+        _ if pinged.iter().all(|(_, _, answer)| matches!(answer, Answer::Refused(_))) => return findings,
         _ => {
             doctor::check_without_leader(&mut findings, "this host", &pinged);
             return findings;

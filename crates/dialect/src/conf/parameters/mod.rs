@@ -66,6 +66,12 @@ impl Config {
         Some(list.split('+').filter_map(|number| number.parse().ok()).collect())
     }
 
+    /// The controllers that should not lead.
+    pub fn non_leaders(&self) -> Vec<String> {
+        let lists = self.word(&NON_LEADERS).unwrap_or_default().split('+');
+        lists.flat_map(crate::hostlist::parse).flatten().collect()
+    }
+
     /// Whether a plug-in is named that puts each step into cgroups.
     pub fn uses_cgroups(&self) -> bool {
         let names = |key| self.setting(key).is_some_and(|value| value.to_string().ends_with("cgroup"));

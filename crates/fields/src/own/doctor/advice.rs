@@ -44,6 +44,9 @@ impl Advice {
     pub const CORRECT_TIME: Self = Self("if the clocks are right: muster clock correct");
     pub const FREE_STATE_DISK: Self = Self("free space at StateSaveLocation");
     pub const RECOVER_STATE: Self = Self("leave the nodes running, and follow docs/operating/backup.md");
+    pub const REPLACE_STORE: Self =
+        Self("stop it, move its state directory aside, remove /var/lib/muster/controller.state, and start it");
+    pub const MEND_STORE: Self = Self("see docs/operating/controllers.md, When a repair does not happen");
     pub const SEE_HEALTH_CHECKS: Self = Self("see docs/operating/controllers.md, Health checks");
     pub const SET_ADMIN_HOSTS: Self =
         Self("add muster_admin_hosts to the line of SlurmctldParameters: docs/operating/security.md");
@@ -97,6 +100,9 @@ impl Advice {
     pub const CHOOSE_OTHER_PROOF: Self = Self("choose another ProofOfDeath: docs/operating/failed-nodes.md");
     pub const SET_WATCHDOG: Self =
         Self("set WatchdogDevice, or use fence agents with ProofOfDeath=certain: docs/operating/failed-nodes.md");
+    pub const MEND_DEVICE: Self = Self(
+        "read its error in \"muster fence list\", correct the device or fence.conf, and run \"muster fence NAME --dry-run\"",
+    );
     pub const RESUME_AUTOMATION: Self = Self("jobs of a dead node wait until you run \"muster automation resume\"");
     pub const ENFORCE_RULE: Self = Self("to let one act, run \"muster automation enforce RULE\"");
     pub const FIND_SHARED_CAUSE: Self = Self("look for a shared cause, such as a switch or a file server");

@@ -2,6 +2,7 @@
 
 use muster_proto::wire::{Need, Pong, ReplicaList, Trouble};
 
+use super::super::status::{REMOVED, was_removed};
 use super::super::{Answer, ControllerAnswer};
 use super::advice::Advice;
 use super::findings::{Check, Findings, Level};
@@ -14,13 +15,16 @@ pub const PROTECTION_SUBJECT: &str = "AuthType or TLSType";
 pub const CHANGED_FILES_SUBJECT: &str = "the activation of changed files";
 /// The subject of the trouble of a controller whose changed submit filter was refused.
 pub const CHANGED_FILTER_SUBJECT: &str = "the activation of job_submit.lua";
+/// The subject of the trouble of a controller that cannot save the snapshots which it saves by default.
+pub const DAILY_SNAPSHOTS_SUBJECT: &str = "the daily snapshot";
 
 /// Logs of such hosts are hard to compare. The cluster's time accepts a jump of as much without asking.
 const CLOCK_WARN_S: u64 = 5;
 /// munge refuses credentials at 300 s.
 const CLOCK_FAIL_S: u64 = 60;
 /// No job and no record need depend on these, so their troubles are only warnings.
-const MINOR_SUBJECTS: [&str; 8] = [
+const MINOR_SUBJECTS: [&str; 9] = [
+    DAILY_SNAPSHOTS_SUBJECT,
     CHANGED_FILES_SUBJECT,
     CHANGED_FILTER_SUBJECT,
     "GPU order",
@@ -34,6 +38,10 @@ const MINOR_SUBJECTS: [&str; 8] = [
 /// What each controller says about itself. They were asked between the two times of `asked_s`, by this host's clock.
 pub fn check_answers(findings: &mut Findings, pinged: &[ControllerAnswer], asked_s: (u64, u64)) {
     for (name, address, answer) in pinged {
+        if was_removed(pinged, name) {
+            findings.add(Check::Controllers, Level::Failed, name, REMOVED, Advice::REPLACE_STORE);
+            continue;
+        }
         match answer {
             Answer::Pong(pong) => {
                 check_needs(findings, name, pong);
@@ -82,6 +90,7 @@ fn check_needs(findings: &mut Findings, name: &str, pong: &Pong) {
             Need::Clock => (Check::Clocks, Advice::SET_CLOCK),
             Need::Disk => (Check::Disks, Advice::FREE_STATE_DISK),
             Need::CurrentState => (Check::Controllers, Advice::RECOVER_STATE),
+            Need::Store | Need::History => (Check::Controllers, Advice::MEND_STORE),
             // Each of its causes is among the troubles.
             Need::SitePrograms => continue,
             Need::Workers | Need::Memory | Need::None => (Check::Controllers, Advice::SEE_HEALTH_CHECKS),
@@ -122,6 +131,11 @@ pub(super) fn check_replicas(findings: &mut Findings, pinged: &[ControllerAnswer
             findings.add(Check::Controllers, Level::Warning, name, "receives a copy of the state", Advice::ASK_STATUS);
         } else if votes {
             findings.ok(Check::Controllers, name, "votes");
+        } else if explains_itself(pinged, name) {
+            // Its own answer has the cause.
+        } else if replica.role == "distrusted" {
+            let what = "its store lacks entries that it had acknowledged";
+            findings.add(Check::Controllers, Level::Failed, name, what, Advice::MEND_STORE);
         } else {
             let what = format!("the leader sees it as {}", replica.role);
             findings.add(Check::Controllers, Level::Failed, name, &what, Advice::OPEN_REPLICA_PORT);
@@ -135,6 +149,9 @@ pub(super) fn check_replicas(findings: &mut Findings, pinged: &[ControllerAnswer
     }
     let is_member = |name: &str| list.replicas.iter().any(|replica| replica.name == name);
     for (name, _, _) in pinged.iter().filter(|(name, _, answer)| answer.pong().is_some() && !is_member(name)) {
+        if explains_itself(pinged, name) || was_removed(pinged, name) {
+            continue;
+        }
         findings.add(Check::Controllers, Level::Failed, name, "runs, but is not admitted", Advice::READ_LOG);
     }
     if let Some(leader) = leader.filter(|_| list.time_ahead_s != 0) {
@@ -149,6 +166,12 @@ pub(super) fn check_replicas(findings: &mut Findings, pinged: &[ControllerAnswer
         let what = "with fewer than three controllers, none may fail";
         findings.add(Check::Controllers, Level::Warning, &leader.name, what, Advice::ADD_CONTROLLERS);
     }
+}
+
+/// Whether the controller refuses this host's credential, or says that its store cannot be used.
+fn explains_itself(pinged: &[ControllerAnswer], name: &str) -> bool {
+    let answers = pinged.iter().filter(|(other, ..)| other == name);
+    answers.into_iter().any(|(_, _, answer)| matches!(answer, Answer::Refused(_)) || answer.lacks_store())
 }
 
 pub(super) fn check_clock(findings: &mut Findings, host: &str, off_s: u64) {

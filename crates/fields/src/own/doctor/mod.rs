@@ -15,7 +15,8 @@ use muster_proto::wire::{FenceList, NodeList, ReplicaList};
 
 pub use self::advice::Advice;
 pub use self::controllers::{
-    CHANGED_FILES_SUBJECT, CHANGED_FILTER_SUBJECT, PROTECTION_SUBJECT, USERS_SUBJECT, check_answers,
+    CHANGED_FILES_SUBJECT, CHANGED_FILTER_SUBJECT, DAILY_SNAPSHOTS_SUBJECT, PROTECTION_SUBJECT, USERS_SUBJECT,
+    check_answers,
 };
 pub use self::findings::{Check, Findings, Level, Report};
 pub use self::nodes::{check_power_rules, serves, sleeps};

@@ -28,6 +28,7 @@ use muster_proto::durable::{
 use crate::cluster::command_result::{CommandResult, Refusal, ReportResult, done, require_admin, stale};
 use crate::cluster::commands::fence::guard::Obstacle;
 use crate::cluster::duties::fences::calls_over_ms;
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 
@@ -204,11 +205,14 @@ impl Cluster {
         let Some(row) = self.fence_in_call(command.fence, command.call).cloned() else {
             return Err(stale("the call is superseded, or its operation is over"));
         };
-        if command.off {
-            self.confirm_fence(&row, &command.word);
-        } else {
-            self.fail_fence(&row, &command.word);
+        match (command.off, self.distrusted_agent(&row)) {
+            (false, _) => self.fail_fence(&row, &command.word),
+            (true, None) => self.confirm_fence(&row, &command.word),
+            (true, Some(agent)) => {
+                self.fail_fence(&row, &format!("{agent}: off, which is no proof: it has said so while the node ran"));
+            }
         }
+        self.probe_again(&row.node_name);
         Ok(done())
     }
 
@@ -231,8 +235,10 @@ impl Cluster {
         let ends_round = last && !row.has_next_caller;
         let rounds = row.rounds + u32::from(ends_round);
         let next_ms = if ends_round { self.now_ms() + self.fence_retry_ms(rounds) } else { self.now_ms() };
+        let failure = if self.has(Feature::FenceProbes) { shortened(word) } else { String::new() };
         self.edit_fence(row.fence, |row| {
             row.set_state(FenceState::Failed);
+            row.failure = failure;
             row.calling = false;
             row.rounds = rounds;
             row.level = if last { 0 } else { row.level };
@@ -359,7 +365,7 @@ fn not_now(why: &str) -> ReportResult {
     Ok(Answer { message: why.to_owned(), ..done() })
 }
 
-fn shortened(text: &str) -> String {
+pub(super) fn shortened(text: &str) -> String {
     let mut end = text.len().min(WORD_BYTES_MAX);
     while !text.is_char_boundary(end) {
         end -= 1;

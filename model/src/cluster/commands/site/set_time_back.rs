@@ -94,6 +94,10 @@ impl Cluster {
                 times.into_iter().chain([&mut it.off_ms, &mut it.ended_ms]).for_each(|ms| shift.apply([ms]));
             });
         }
+        for mut row in self.replicas.iter().cloned().collect::<Vec<_>>() {
+            shift.apply(row.repair.iter_mut().map(|repair| &mut repair.began_ms));
+            self.set_replica(row);
+        }
         if self.automation.len() != 0 {
             self.edit_automation(|row| {
                 shift.apply([&mut row.changed_ms]);

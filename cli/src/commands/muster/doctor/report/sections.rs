@@ -6,19 +6,24 @@ use std::path::PathBuf;
 use muster_dialect::conf::Config;
 use muster_dialect::hostlist;
 use muster_fields::own::doctor::Findings;
+use muster_proto::durable::AuditRow;
 use muster_proto::wire::{NodeInfo, ReplicaList};
 use tokio::time::timeout;
 
+use super::super::super::audit;
 use super::super::super::dev::processes::find;
 use super::super::ANSWER_WITHIN;
 use super::host::{describe_host, last_warnings};
 use super::own_words::OwnWords;
 use super::{HIDDEN, settings};
-use crate::connect::{Here, Reach, Site};
+use crate::connect::{Here, Reach, Site, now_ms};
 use crate::request::new_config::{in_force, parse_version};
 use crate::request::version;
 
 const DAEMONS: [&str; 2] = ["muster-controller", "muster-noded"];
+const TIMELINE_MS: u64 = 86_400_000;
+/// The fields of its entries that have only Muster's words, numbers and names of controllers.
+const TIMELINE_FIELDS: [&str; 7] = ["name", "controller", "term", "after", "damage", "lacks", "flapping"];
 
 /// What the checks have learned besides their findings. It stays empty if no leader answers.
 #[derive(Default)]
@@ -41,6 +46,7 @@ pub(in super::super) async fn text(site: &Site, reach: &Reach, findings: &Findin
     let sections = [
         ("Findings", findings.as_filtered_text(|what| words.filter(what))),
         ("Hosts", hosts(facts).join("\n")),
+        ("Controllers in the last day", timeline(reach).await.join("\n")),
         (title, settings::lines(stored.as_ref().unwrap_or(&site.config)).join("\n")),
         ("Last warnings of this host", warnings(&site.config, &words).await.join("\n")),
     ];
@@ -68,6 +74,26 @@ fn hosts(facts: &Facts) -> Vec<String> {
     }
     lines.extend(alike.iter().map(|(text, names)| format!("{}: {text}", hostlist::fold_sorted(names))));
     lines
+}
+
+/// The entries of the audit, without the users who have caused some of them.
+async fn timeline(reach: &Reach) -> Vec<String> {
+    let since_ms = now_ms().saturating_sub(TIMELINE_MS);
+    let Ok(Ok(rows)) = timeout(ANSWER_WITHIN, audit::of_controllers(reach, since_ms)).await else {
+        return vec!["the audit cannot be read".to_owned()];
+    };
+    let line = |row: &AuditRow| {
+        let time = jiff::Timestamp::from_millisecond(row.time_ms.cast_signed()).unwrap_or_default();
+        format!("{time:.0} {} {}", row.action, public_fields(&row.detail))
+    };
+    rows.iter().map(line).collect()
+}
+
+/// A person's text stands in quotes, and may look like a field.
+fn public_fields(detail: &str) -> String {
+    let words = detail.split('"').next().unwrap_or_default().split_whitespace();
+    let is_public = |word: &&str| TIMELINE_FIELDS.contains(&word.split('=').next().unwrap_or_default());
+    words.filter(is_public).collect::<Vec<_>>().join(" ")
 }
 
 async fn warnings(config: &Config, words: &OwnWords) -> Vec<String> {
