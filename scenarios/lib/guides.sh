@@ -125,5 +125,6 @@ transcript() {
     fi
   done <"$page" 3>"$DIR/run/renewed"
   [ $count -gt 0 ] || wrong "$1.md has no example under '$2'"
-  if [ -n "${MUSTER_RENEW:-}" ]; then cp "$DIR/run/renewed" "$page"; fi
+  # Another scenario may be reading the page.
+  if [ -n "${MUSTER_RENEW:-}" ]; then cp "$DIR/run/renewed" "$page.$SRANDOM" && mv "$_" "$page"; fi
 }
