@@ -1,7 +1,7 @@
 //! Sets a store aside in its own directory, so that an empty one can take its place.
 //!
 //! The directory may be a mount point, so its contents move one by one into `set-aside.part`, which then becomes
-//! `set-aside`. Whoever locks the store next completes a move that was interrupted. So a half-moved store never opens.
+//! `set-aside`. If a crash interrupts the move, the next process completes it before it opens the store.
 
 use std::fs;
 use std::io;

@@ -62,8 +62,8 @@ impl Storm {
         self.world.disks[name].set_free_bytes(u64::MAX / 2);
     }
 
-    /// A revert that nobody notices is a known limit. So it is left out if it would forget a vote, a change of the
-    /// store, or an entry that another controller lacks.
+    /// Muster cannot detect every revert. So this one is skipped if the controller has voted or replaced its store since
+    /// the image, and postponed until the other controllers have all its entries.
     pub(in crate::sim) fn revert(
         &mut self,
         sim: &mut Sim<'_>,
