@@ -14,3 +14,7 @@ sleep 8
 expect "$first" "$(leader)" "the leader among two that should not lead"
 start_again c3
 await 60 c3 leader
+
+sed -i 's/=c\[1-2\]/=c1+c9/' "$SLURM_CONF"
+run muster config check
+expect_part 'muster_non_leaders names no SlurmctldHost: c9' "$OUT$ERR"

@@ -88,10 +88,10 @@ async fn send(mut snapshot: SavedSnapshot, _room: SemaphorePermit<'static>, out:
         }
         sleep((began.elapsed() * PAUSE_TIMES).min(PAUSE_MAX)).await;
     }
-    // Without the last piece, the command asks another controller.
-    if snapshot.read_error().is_some() {
-        return;
-    }
-    let end = SnapshotPiece { index: snapshot.index, ends: true, ..SnapshotPiece::default() };
-    let _ = out.send(Ok(end)).await;
+    let end = match snapshot.read_error() {
+        // No refusal, so the command asks another controller.
+        Some(why) => Err(Status::data_loss(format!("the state cannot be read: {why}"))),
+        None => Ok(SnapshotPiece { index: snapshot.index, ends: true, ..SnapshotPiece::default() }),
+    };
+    let _ = out.send(end).await;
 }

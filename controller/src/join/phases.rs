@@ -60,7 +60,11 @@ async fn until_departure(
         if failure.is_wrong_checksum { failure.why } else { pending().await }
     };
     let chores = async {
-        tokio::join!(update_address(controller, member), delete_predecessor(controller, member));
+        tokio::join!(
+            update_address(controller, member),
+            delete_predecessor(controller, member),
+            report_deletion(controller)
+        );
         pending().await
     };
     tokio::select! {
@@ -108,6 +112,22 @@ async fn depart(
 async fn until_distrusted(controller: &ControllerContext, member: &ReplicaContext) {
     while !member.peer_health.reports_loss(member.local.identity.replica, member.local.replica.metrics().last_index) {
         sleep(controller.settings.timers.health_check).await;
+    }
+}
+
+/// A deleted store stays open, because `muster snapshot save` can still read it, and it may be the last copy.
+async fn report_deletion(controller: &ControllerContext) {
+    let StoreKind::Disk(directory) = &controller.settings.store else { return };
+    let why = format!("{} was deleted or unmounted while the controller runs", directory.display());
+    loop {
+        sleep(controller.settings.timers.health_check).await;
+        match on_store(controller, StoreKind::is_deleted).await {
+            Ok(true) => controller.health.set_store_problem(Need::History, why.clone()),
+            Ok(false) if controller.health.store_problem().is_some_and(|problem| problem.why == why) => {
+                controller.health.clear_store_problem();
+            }
+            Ok(false) | Err(_) => {}
+        }
     }
 }
 

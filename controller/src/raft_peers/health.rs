@@ -81,3 +81,18 @@ impl PeerHealth {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_replica_that_has_the_entry_does_not_take_the_loss_of_its_clone_for_its_own() {
+        let health = PeerHealth::default();
+        let report = HealthReport { distrusted: [(2, 100)].into(), ..HealthReport::default() };
+        health.reports().last.insert(1, (Instant::now(), report));
+        assert!(health.reports_loss(2, 99));
+        assert!(!health.reports_loss(2, 100));
+        assert!(!health.reports_loss(3, 99));
+    }
+}

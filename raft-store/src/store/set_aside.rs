@@ -26,6 +26,11 @@ impl StoreKind {
         names.filter_map(|name| name.into_string().ok()).any(|name| is_of_store(&name) || name.starts_with(SET_ASIDE))
     }
 
+    /// Whether the store's directory has lost its identity file. A replica runs on with its open files, until it stops.
+    pub fn is_deleted(&self) -> bool {
+        matches!(self, StoreKind::Disk(directory) if matches!(directory.join("identity").try_exists(), Ok(false)))
+    }
+
     /// The bytes that the disk lacks for a second store of this size.
     ///
     /// # Errors

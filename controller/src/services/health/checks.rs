@@ -89,7 +89,11 @@ async fn disk(store: &StoreKind) -> Result<(), String> {
 
 /// Blocks: it asks the file system.
 fn free_space(path: &Path) -> Result<(), String> {
-    let found = rustix::fs::statvfs(path).map_err(|why| format!("{}: {why}", path.display()))?;
+    let found = match rustix::fs::statvfs(path) {
+        // That is reported as a problem of the store, with other advice than to make room.
+        Err(rustix::io::Errno::NOENT) => return Ok(()),
+        found => found.map_err(|why| format!("{}: {why}", path.display()))?,
+    };
     match found.f_bavail.saturating_mul(found.f_frsize) >> 20 {
         free if free < DISK_MIB_MIN => Err(format!("{free} MiB are free at {}", path.display())),
         _ => Ok(()),
@@ -101,9 +105,10 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_missing_store_is_a_problem() {
+    async fn a_missing_store_is_no_full_disk() {
+        assert_eq!(disk(&StoreKind::Disk("/nonexistent".into())).await, Ok(()));
         assert!(
-            disk(&StoreKind::Disk("/nonexistent".into())).await.is_err_and(|why| why.starts_with("/nonexistent: "))
+            disk(&StoreKind::Disk("/dev/null/c1".into())).await.is_err_and(|why| why.starts_with("/dev/null/c1: "))
         );
         assert_eq!(disk(&StoreKind::Memory(muster_raft_store::MemoryDisk::new(1))).await, Ok(()));
     }

@@ -125,7 +125,7 @@ pub(crate) fn describe(need: Need) -> &'static str {
         Need::Workers => "the threads that serve requests make no progress",
         Need::CurrentState => "the state is not the one that the nodes follow",
         Need::Store => "the store cannot be used, so this controller has no vote",
-        Need::History => "some rows of the store are damaged",
+        Need::History => "the store is damaged, but this controller still votes",
     }
 }
 

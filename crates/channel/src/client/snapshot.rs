@@ -4,9 +4,9 @@
 use std::time::Duration;
 
 use muster_proto::wire::controller_client::ControllerClient;
-use muster_proto::wire::{SaveSnapshot, SnapshotPiece, request};
+use muster_proto::wire::{Failure, SaveSnapshot, SnapshotPiece, request};
 use tokio::time::{Instant, timeout};
-use tonic::Streaming;
+use tonic::{Code, Streaming};
 
 use super::dial::dial;
 use super::outcome::CallError;
@@ -28,6 +28,8 @@ pub struct Saving {
     /// Number of the controller that sends it.
     turn: usize,
     beginnings: usize,
+    /// What the last controller with a damaged store has said.
+    damage: Option<String>,
 }
 
 impl Client {
@@ -37,7 +39,7 @@ impl Client {
     /// See [`CallError`].
     pub async fn save_snapshot(&self) -> Result<Saving, CallError> {
         let (pieces, turn) = self.begin_snapshot(0).await?;
-        Ok(Saving { client: self.clone(), pieces, turn, beginnings: 1 })
+        Ok(Saving { client: self.clone(), pieces, turn, beginnings: 1, damage: None })
     }
 
     /// Starts with the controller of turn `first`.
@@ -88,6 +90,10 @@ impl Saving {
             let failure = match timeout(SILENCE_MAX, self.pieces.message()).await {
                 Ok(Ok(Some(SnapshotPiece { failure: Some(failure), .. }))) => failure,
                 Ok(Ok(Some(piece))) => return Ok(piece),
+                Ok(Err(status)) if status.code() == Code::DataLoss => {
+                    self.damage = Some(status.message().to_owned());
+                    return Err(CallError::Unreachable);
+                }
                 _ => return Err(CallError::Unreachable),
             };
             // A refusal is the first message, so the next controller can take over unnoticed.
@@ -101,10 +107,17 @@ impl Saving {
     /// Starts another snapshot at the next controller, after one disconnected. Earlier pieces are of no use then.
     ///
     /// # Errors
-    /// See [`CallError`]. [`CallError::Unreachable`] also if too many controllers disconnected.
+    /// See [`CallError`]. [`CallError::Unreachable`] also if too many controllers disconnected, and none named a damage.
     pub async fn again(&mut self) -> Result<(), CallError> {
         if self.beginnings >= BEGINNINGS_MAX {
-            return Err(CallError::Unreachable);
+            let refusal = |message| {
+                CallError::Refused(Failure {
+                    error: muster_dialect::errno::SLURM_ERROR.code,
+                    message,
+                    ..Failure::default()
+                })
+            };
+            return Err(self.damage.take().map_or(CallError::Unreachable, refusal));
         }
         self.beginnings += 1;
         (self.pieces, self.turn) = self.client.begin_snapshot(self.turn + 1).await?;

@@ -266,6 +266,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     }
     check::check(&mut config, &places, findings);
     parameters::check_ports(&config, places.of_setting("SlurmctldParameters"), findings);
+    parameters::check_non_leaders(&config, places.of_setting("SlurmctldParameters"), findings);
     parameters::settle_tls_words(&mut config.tls_parameters);
     if scope == Scope::Everything {
         job_container::report(&config, |key| places.of_setting(key), findings);

@@ -165,7 +165,7 @@ pub fn tell_problems(name: &str, problems: &[Problem]) -> Option<String> {
     let what = if only(Need::SitePrograms) {
         "cannot run a program or script of the site"
     } else if only(Need::History) {
-        "has damaged rows"
+        "has a damaged store"
     } else {
         "cannot serve"
     };

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{ALL, DEFAULT_IS_USED, DISABLE_GPU_ACCT, IDLE_GPU_END, IDLE_GPU_WARN, REPLICA_PORT, REST_PORT, Word, find};
+use super::{
+    ALL, DEFAULT_IS_USED, DISABLE_GPU_ACCT, IDLE_GPU_END, IDLE_GPU_WARN, NON_LEADERS, REPLICA_PORT, REST_PORT, Word,
+    find,
+};
 use crate::conf::Config;
 use crate::conf::diagnostics::{Findings, Outcome, Place, Severity};
 use crate::conf::globals::Globals;
@@ -66,6 +69,15 @@ pub(in crate::conf) fn check_ports(config: &Config, at: Place, findings: &mut Fi
         };
         let outcome = if result == DEFAULT_IS_USED { Outcome::Ignored } else { Outcome::Kept };
         findings.refuse(outcome, at, format!("{} {}={port} is also {owner}", word.key, word.name), result);
+    }
+}
+
+/// Only a warning, so that a controller's line can go before its name in the list does.
+pub(in crate::conf) fn check_non_leaders(config: &Config, at: Place, findings: &mut Findings) {
+    let mut unknown = config.non_leaders();
+    unknown.retain(|name| config.slurmctld_hosts.iter().all(|host| host.name != *name));
+    if !unknown.is_empty() {
+        findings.warn(at, format!("{} names no SlurmctldHost: {}", NON_LEADERS.name, crate::hostlist::fold(&unknown)));
     }
 }
 

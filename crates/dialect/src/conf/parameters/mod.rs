@@ -7,7 +7,7 @@ mod check;
 mod rows;
 mod word_type;
 
-pub(super) use check::{check_ports, check_values, report_switch_words, settle_tls_words};
+pub(super) use check::{check_non_leaders, check_ports, check_values, report_switch_words, settle_tls_words};
 pub use rows::*;
 pub use word_type::WordType;
 
