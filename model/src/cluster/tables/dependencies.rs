@@ -7,6 +7,7 @@ use crate::cluster::tables::dependents::{
     Count, Progress, Standing, Tally, Target, Waiting, changes_by_itself, corresponds,
 };
 use crate::cluster::tables::job::Job;
+use crate::cluster::tables::recent::Changed;
 use crate::policy::{DependencyState, Readiness, deadline};
 use crate::resources::array;
 
@@ -147,7 +148,13 @@ impl Cluster {
                 let dependency = job.spec().dependency.as_ref();
                 let term = dependency.and_then(|dependency| dependency.terms.get(position as usize));
                 let state = term.map(|term| tally.state(job, term.kind(), 0, now_ms));
-                state.into_iter().for_each(|state| self.jobs.index.dependents.set(sluid, position, state));
+                let Some(state) = state else { continue };
+                let before = self.jobs.index.dependents.set(sluid, position, state);
+                // A requeue of the target changes the job's reason, though not its record.
+                if before.is_some_and(|before| (before == DependencyState::Never) != (state == DependencyState::Never))
+                {
+                    self.recent.push(Changed::Job(sluid));
+                }
             }
         }
     }

@@ -316,14 +316,15 @@ impl Dependents {
         self.named.range(target..=last).map(|(named, set)| (*named, terms(set))).collect()
     }
 
-    /// Sets the state of a term.
-    pub(crate) fn set(&mut self, sluid: u64, position: u32, state: DependencyState) {
-        let Some(waiting) = self.waiting.get_mut(&sluid) else { return };
-        let Some((_, Some(known))) = waiting.terms.get_mut(position as usize) else { return };
+    /// Sets the state of a term, and returns the previous one.
+    pub(crate) fn set(&mut self, sluid: u64, position: u32, state: DependencyState) -> Option<DependencyState> {
+        let waiting = self.waiting.get_mut(&sluid)?;
+        let known = waiting.terms.get_mut(position as usize)?.1.as_mut()?;
         *waiting.count.of(*known) -= 1;
         *waiting.count.of(state) += 1;
-        *known = state;
+        let before = std::mem::replace(known, state);
         self.settle(sluid);
+        Some(before)
     }
 
     fn settle(&mut self, sluid: u64) {

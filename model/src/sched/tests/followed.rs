@@ -4,7 +4,7 @@ use proptest::prelude::*;
 
 use crate::cluster::Cluster;
 use crate::cluster::testing::{CONF, Scene};
-use crate::cluster::tests::moves::{moves, play};
+use crate::cluster::tests::moves::{Move, moves, play};
 use crate::sched::{Limits, Standing};
 
 /// Reads what has changed.
@@ -15,18 +15,28 @@ pub(super) fn follow(standing: &mut Standing, cluster: &Cluster) {
     }
 }
 
+fn assert_follows(moves: &[Move]) {
+    let mut scene = Scene::up_with(&CONF.replace("ReturnToService=1", "ReturnToService=2"));
+    let mut followed = Standing::of(&scene.cluster);
+    for a_move in moves {
+        play(&mut scene, a_move);
+        follow(&mut followed, &scene.cluster);
+        let plan = followed.clone().plan(&Limits::default());
+        assert_eq!(plan, Standing::of(&scene.cluster).plan(&Limits::default()), "after {a_move:?}");
+    }
+}
+
+/// The second job has `afterok` on the first.
+#[test]
+fn the_requeue_of_a_cancelled_job_changes_the_reason_of_its_dependent() {
+    assert_follows(&[Move::Submit(3), Move::Cancel { job: 0, user: true }, Move::Submit(246), Move::Requeue(2)]);
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
     fn whatever_happens_the_plan_is_that_of_a_new_standing(moves in proptest::collection::vec(moves(), 1..120)) {
-        let mut scene = Scene::up_with(&CONF.replace("ReturnToService=1", "ReturnToService=2"));
-        let mut followed = Standing::of(&scene.cluster);
-        for a_move in &moves {
-            play(&mut scene, a_move);
-            follow(&mut followed, &scene.cluster);
-            let plan = followed.clone().plan(&Limits::default());
-            prop_assert_eq!(plan, Standing::of(&scene.cluster).plan(&Limits::default()), "after {:?}", a_move);
-        }
+        assert_follows(&moves);
     }
 }
