@@ -186,6 +186,8 @@ config drift --json
 drain n3 --why test --wait
 LINES
 printf 'start_s\tend_s\tnode\n600\t900\tn1\n' >faults.tsv
+# The listings have the keys of a failing device only after its probe.
+await 30 '*"error"*' muster fence list --json
 must scontrol update NodeName=n4 State=DOWN Reason=test
 run_lines <<'LINES'
 fence n4 --dry-run
