@@ -38,6 +38,10 @@ pub trait ConfigFollower: Send + Sync {
     ///
     /// Blocks: it reads the host's own files.
     fn apply(&self, version: &ConfigVersion) -> Option<AgentOptions>;
+    /// Takes the local parts of the host's own files again. The version stays.
+    ///
+    /// Blocks: it reads these files.
+    fn read_again(&self) -> Option<AgentOptions>;
     /// `host:port` of every controller of the version that this node uses.
     fn controllers(&self) -> Vec<String>;
     /// The hardware of this node. Some of it may appear after the start.

@@ -18,7 +18,6 @@ add_gpus() {
   sed -i 's/^NodeName=g1 .*/& Gres=gpu:a100:2/' "$SLURM_CONF"
   echo 'NodeName=g1 Name=gpu Type=a100 File=/dev/nvidia[1-2]' >>"$DIR/etc/gres.conf"
   must scontrol reconfigure
-  await 10 "*needs a restart*" muster config drift
   restart_gpu_node
   await 15 idle sinfo -h -n g1 -p gpu -o %T
 }

@@ -67,7 +67,6 @@ printf '%s\n' "NodeName=n[1-2] Name=gpu File=$DIR/dev/gpu[0-1]" 'NodeName=n3 Aut
 put "$DIR/gpu-3" 100 && put "$DIR/gpu-128" 100
 sed -i 's|energy/rapl|energy/gpu|' "$SLURM_CONF"
 must scontrol reconfigure
-await 10 "*needs a restart for gres.conf*" muster config drift
 for node in n3 n4; do LD_LIBRARY_PATH=$WORK/$node restart_node $node; done
 await 20 150 shown node n3 CurrentWatts
 await 20 50 shown node n4 CurrentWatts

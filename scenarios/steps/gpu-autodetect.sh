@@ -15,7 +15,6 @@ mount -t tmpfs driver /proc/driver && mkdir /proc/driver/nvidia-caps || exit 1
 printf 'gpu0/gi%s\n' '1/access 12' '1/ci0/access 13' '2/access 21' '2/ci0/access 22' >/proc/driver/nvidia-caps/mig-minors
 printf '%s\n' 'NodeName=n1 AutoDetect=rsmi' AutoDetect=nvml >"$DIR/etc/gres.conf"
 must scontrol reconfigure
-await 10 "*needs a restart for gres.conf*" muster config drift
 for node in g1 n1; do
   restart_node $node
   await 15 drained sinfo -h -p all -n $node -o %T
@@ -31,8 +30,6 @@ expect "gpu:a100:3(S:0),gpu:a100_3g.20gb:2(S:0)" "$(shown node g1 Gres)"
 
 echo 'NodeName=g1 Name=gpu Flags=env_uuid' >>"$DIR/etc/gres.conf"
 must scontrol reconfigure
-await 10 "*needs a restart for gres.conf*" muster config drift
-LD_LIBRARY_PATH=$WORK restart_node g1
 await 15 "0,2 cuda=GPU-?,GPU-? rocr=" sees -w g1 --gres=gpu:a100:2
 
 # A dynamic node gets the GPUs that it detects, also without AutoDetect. slurmd(8) --conf

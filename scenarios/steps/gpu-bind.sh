@@ -15,3 +15,6 @@ expect "0:0 1:1 ~0:0 1:1 ~0:1 1:0 ~0:0,1 1:0 ~0:0,1 1:0,1 ~0:0,1 1:0,1 ~" "$(tr 
 srun --gres=gpu:1 --gpu-bind=bogus true >out 2>&1
 expect_match "[1-9][0-9]*" $? "exit code of a bad word"
 expect "srun: error: Invalid --gpu-bind argument: bogus" "$(head -1 out)"
+eventually 15 is_idle
+submit alice -N1 -n2 -c2 --gres=gpu:2 --gres-flags=enforce-binding
+await 15 '*CPU_IDs=0-1,4-5 *' scontrol -d show job "$JOB"

@@ -10,4 +10,5 @@ await_end "$j"
 expect "3 300 6" "$(cat out)" "variables"
 expect_part "cpu=6,mem=600M,node=1" "$(scontrol show job "$j" | grep TRES=)" "TRES"
 eventually 15 is_idle
-expect "0:0 1:0 2:1 3:1 " "$(srun -G2 --ntasks-per-gpu=2 bash -c 'echo $SLURM_PROCID:$CUDA_VISIBLE_DEVICES' | sort | tr '\n' ' ')" "--ntasks-per-gpu=2"
+# The tasks alternate between the sockets, and each gets the GPU beside it.
+expect "0:0 1:1 2:0 3:1 " "$(srun -G2 --ntasks-per-gpu=2 bash -c 'echo $SLURM_PROCID:$CUDA_VISIBLE_DEVICES' | sort | tr '\n' ' ')" "--ntasks-per-gpu=2"

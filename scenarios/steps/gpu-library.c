@@ -7,11 +7,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 typedef uintptr_t device;
 typedef struct { char legacy[16]; unsigned domain, bus, device, id, subsystem; char text[32]; } pci;
-enum { OK, NOT_SUPPORTED = 3, NOT_FOUND = 6, TIMEOUT = 10 };
+enum { OK, NOT_SUPPORTED = 3, NOT_FOUND = 6, TIMEOUT = 10, VERSION_MISMATCH = 25 };
 
 /* Returns the number in a file of /run/scenario, or 0. A %u in the name stands for the minor number of the GPU. */
 static int number_in(const char *name, device gpu) {
@@ -100,13 +101,34 @@ static int load(unsigned minor, unsigned *percent, uint64_t *used) {
 }
 static const uint64_t CAPACITY = 40ull << 30;
 int nvmlDeviceGetUtilizationRates(device gpu, unsigned rates[2]) { uint64_t used; return load(4 - gpu, rates, &used); }
-int nvmlDeviceGetMemoryInfo(device gpu, uint64_t bytes[3]) {
+/* While the file bursty-MINOR exists, a GPU works in one second of five, though never at the moment at which it is asked.
+ * The driver then has five samples a second, for 14 seconds. */
+typedef struct { uint64_t microseconds, value; } sample;
+int nvmlDeviceGetSamples(device gpu, unsigned kind, uint64_t after, unsigned *type, unsigned *count, sample *all) {
+  if (!number_in("bursty-%u", gpu)) return NOT_SUPPORTED;
+  struct timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  uint64_t newest = now.tv_sec * 5 + now.tv_nsec / 200000000;
+  *type = 1, *count = 70;
+  for (int at = 0; all && at < 70; at++) all[at] = (sample){(newest - at) * 200000, (newest - at) / 5 % 5 ? 0 : 100};
+  return OK;
+}
+/* The first version of this call counts the memory that the driver reserves as used. */
+static const uint64_t RESERVED = 512 << 20;
+typedef struct { unsigned version; uint64_t total, reserved, free, used; } memory;
+int nvmlDeviceGetMemoryInfo_v2(device gpu, memory *bytes) {
   unsigned percent;
   enter_driver();
-  int error = number_in("memory-error-%u", gpu);
+  int error = bytes->version == (sizeof *bytes | 2 << 24) ? number_in("memory-error-%u", gpu) : VERSION_MISMATCH;
   if (error) return error;
-  bytes[0] = CAPACITY;
-  return load(4 - gpu, &percent, &bytes[2]);
+  bytes->total = CAPACITY, bytes->reserved = RESERVED;
+  return load(4 - gpu, &percent, &bytes->used);
+}
+int nvmlDeviceGetMemoryInfo(device gpu, uint64_t bytes[3]) {
+  memory exact = {.version = sizeof exact | 2 << 24};
+  int error = nvmlDeviceGetMemoryInfo_v2(gpu, &exact);
+  bytes[0] = CAPACITY, bytes[2] = exact.used + RESERVED;
+  return error;
 }
 
 int rsmi_init(uint64_t flags) { return OK; }

@@ -67,6 +67,9 @@ def view_of(record: str) -> View:
     for name, value in view.items():
         if NUMBERS.match(name) and value != "0":
             view[name] = re.sub(r"^\d+$", "NUMBER", value)
+    # A task without GPUs has this on Muster, and no variable on Slurm.
+    if view.get("CUDA_VISIBLE_DEVICES") == "":
+        del view["CUDA_VISIBLE_DEVICES"]
     if "MUSTER_STEP" in view:
         view["MUSTER_STEP"] = "MARK"
     if view.get("SLURM_JOB_END_TIME", "").isdigit() and view.get("SLURM_JOB_START_TIME", "").isdigit():

@@ -16,6 +16,7 @@ import allocations
 import changes
 import common_requests
 import conditions
+import devices
 import files
 import forms
 import inside
@@ -66,6 +67,7 @@ FAMILIES = {
     "conditions": Family(conditions.answers, None),
     "threads": Family(threads.answers, 48, "sweep-smt"),
     "admin": Family(admin.answers, 28, "sweep-admin"),
+    "devices": Family(devices.answers, 8, "sweep-gpu"),
 }
 # These cases depend on the speed of the machine, or on shells that it may lack.
 NOT_IN_SAMPLE = re.compile(r"tcsh|zsh|slow|sleep|\^C| -I\b|--immediate")

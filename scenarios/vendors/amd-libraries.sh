@@ -14,7 +14,6 @@ mount_amd_libraries
 sed -i 's/^NodeName=g1 .*/& Gres=gpu:8/' "$SLURM_CONF"
 echo 'NodeName=g1 AutoDetect=rsmi' >>"$DIR/etc/gres.conf"
 must scontrol reconfigure
-await 10 '*need a restart*' cat "$DIR/log/g1.out"
 
 use() { sstat -nP -j "$JOB.batch" -o TRESUsageInTot | grep -o 'gres/gpumem=[^,]*,gres/gpuutil=[^,]*'; }
 daemon_size() { echo "$(find "/proc/$daemon/fd" -type l | wc -l) open files and $(($(ps -o rss= "$daemon") / 1024)) MiB"; }
@@ -46,4 +45,4 @@ done
 set_amd_number 0 1
 set_amd_number 1 0
 restart_node g1
-await 30 '*GPU order: the use of /dev/dri/renderD128 is not known*' gpu_findings
+await 30 1 srun -Q -p gpu --gpus=1 printenv ROCR_VISIBLE_DEVICES

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Use is not known if the orders of the GPUs differ, and the doctor says so. AutoDetect finds GPUs whose driver comes late,
+# A job gets its GPU's number in the library's order. AutoDetect finds GPUs whose driver comes late,
 # and keeps them if the library crashes or hangs at a restart. gpu-library.c stands in for NVML.
 # docs/internals/nodes.md#gpu-libraries
 . "$(dirname "$0")/../lib/scenario.sh"
@@ -9,17 +9,17 @@ touch "$DIR/swapped"
 add_gpus
 usage() { sstat -nP -j "$JOB.batch" -o TRESUsageInTot; }
 
-# The job has /dev/nvidia1, but its number 0 means the other GPU.
+# The library counts /dev/nvidia1 second.
 set_load 1 0 0
 set_load 2 100 1024
-await 30 '*GPU order: the use of /dev/nvidia1 is not known*ConstrainDevices=yes*' gpu_findings
-submit alice -p gpu --gpus=1 --wrap 'sleep 4'
-await_end "$JOB"
-expect '' "$(sacct -nP -j "$JOB.batch" -o TRESUsageInTot | grep gpuutil)" "the use of a misnumbered GPU"
+# shellcheck disable=SC2016 # the task expands them
+sees() { CUDA_VISIBLE_DEVICES=0 CUDA_DEVICE_ORDER=FASTEST_FIRST srun -Q -p gpu "$@" sh -c 'echo "$SLURM_STEP_GPUS:$CUDA_VISIBLE_DEVICES:$CUDA_DEVICE_ORDER"'; }
+expect 0:1:PCI_BUS_ID "$(sees --gpus=1)"
+expect '0:1:PCI_BUS_ID / 1:0:PCI_BUS_ID' "$(sees -n2 --gpus-per-task=1 | sort | one_line)"
+expect ::FASTEST_FIRST "$(sees)" "a job without GPUs"
 
 sed -i 's/^NodeName=g1 .*/NodeName=g1 AutoDetect=nvml/' "$DIR/etc/gres.conf"
 must scontrol reconfigure
-await 10 "*needs a restart*" muster config drift
 echo 9 >"$DIR/init-error"
 restart_gpu_node
 await 30 'drained gres/gpu count*' gpu_node_state

@@ -7,8 +7,6 @@ start_site plain "${GPU_SITE[@]}"
 add_gpus
 sed -i 's/^NodeName=g1 .*/NodeName=g1 AutoDetect=nvml\nNodeName=g1 Name=gpu Flags=env_uuid/' "$DIR/etc/gres.conf"
 must scontrol reconfigure
-await 10 "*needs a restart*" muster config drift
-restart_gpu_node
 await 30 GPU-3,GPU-2 srun -Q -p gpu --gpus=2 printenv CUDA_VISIBLE_DEVICES
 gpu_of() { as alice srun -Q --jobid "$1" --overlap printenv CUDA_VISIBLE_DEVICES; }
 
@@ -22,7 +20,7 @@ expect 'GPU-3 GPU-2' "$(gpu_of "$first") $(gpu_of "$JOB")" "the GPUs of both job
 echo 15 >"$DIR/handle-error-1"
 restart_gpu_node
 await 30 'draining gres/gpu count*' gpu_node_state
-expect '0 GPU-2' "$(gpu_of "$first") $(gpu_of "$JOB")" "the GPUs of both jobs after the restart"
+expect 'GPU-3 GPU-2' "$(gpu_of "$first") $(gpu_of "$JOB")" "the GPUs of both jobs after the restart"
 
 # The GPU is repaired, and the library needs more time than the start of the daemon gives it.
 rm "$DIR/handle-error-1"

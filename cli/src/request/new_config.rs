@@ -222,6 +222,10 @@ async fn tell(reach: &Reach, reporter: Reporter, base: &ConfigText, files: &[(St
     for key in LOCAL_KEYS.iter().chain(&["SlurmUser"]).filter(|key| old.differs_in(&new, key)) {
         reporter.info(&format!("daemons read {key} when they start, and a host's own slurm.conf may override it"));
     }
+    let new_config = conf::parse(&conf::Stored(files), files.first().map_or("", |(path, _)| path)).config;
+    if let Some((old, new)) = parse_version(base).config.zip(new_config) {
+        conf::needed_restarts(&old, &new).iter().for_each(|line| reporter.info(line));
+    }
     if !base.runtime_changes.is_empty()
         && let Ok(now) = in_force(reach).await
     {

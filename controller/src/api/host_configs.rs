@@ -58,7 +58,7 @@ impl Call<'_> {
             let link = self.member.sessions.link(node)?;
             // A version that waits for its turn is no drift.
             link.hand_over(config.as_deref()?);
-            link.ask_host_config()
+            link.ask_host_config(false)
         };
         let asked: Vec<_> = nodes.into_iter().map(|(node, name)| (name, ask(node))).collect();
         let (mut list, deadline) = (HostConfigList::default(), Instant::now() + ANSWER_WITHIN);

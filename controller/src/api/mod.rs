@@ -34,6 +34,7 @@ mod job_lists;
 mod join;
 mod join_tokens;
 mod measure;
+mod new_devices;
 mod purge;
 mod read;
 mod reconfigure;

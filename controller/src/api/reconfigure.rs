@@ -7,6 +7,7 @@ use muster_proto::durable::{ApplyConfig, ConfigFiles, ConfigRow, command};
 use muster_proto::wire::Reconfigure;
 
 use super::call::{ApiResult, Call, done};
+use super::new_devices::await_new_devices;
 use super::start_trial::check_start;
 use crate::config;
 use crate::context::{ControllerContext, ReplicaContext};
@@ -43,13 +44,15 @@ impl Call<'_> {
         let may_drop = request.force || (request.source.is_empty() && !request.is_of_restart);
         let notes = notes + &super::extensions::check(self.controller, &files, may_drop).await?;
         let keeps_changes = request.is_of_restart;
+        let is_of_person = !request.is_of_restart && !is_only_filter(&request.source);
         let (why, source) = (request.why, request.source);
         let apply = ApplyConfig { files: Some(files), base_version, why, source, keeps_changes };
         let body = command::Body::ApplyConfig(apply);
         let answer = self.propose(body).await?;
         add_one(&self.member.filter_workers.reloads);
         let mut message = if answer.message.is_empty() { notes.trim_start().to_owned() } else { answer.message };
-        if let Some(warning) = self.member.local.read(removed_nodes_warning) {
+        let late_nodes = if is_of_person { await_new_devices(self.member).await } else { None };
+        for warning in [self.member.local.read(removed_nodes_warning), late_nodes].into_iter().flatten() {
             message = format!("{}\n{warning}", message.trim_end()).trim_start().to_owned();
         }
         Ok(done(message, answer.count, answer.version))

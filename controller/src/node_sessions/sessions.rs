@@ -88,9 +88,9 @@ impl NodeLink {
     }
 
     /// Asks the node about its own files. The receiver changes with the answer. `None`: there is no room for the question.
-    pub(crate) fn ask_host_config(&self) -> Option<watch::Receiver<HostConfig>> {
+    pub(crate) fn ask_host_config(&self, reads_again: bool) -> Option<watch::Receiver<HostConfig>> {
         let answers = self.host_config.subscribe();
-        self.outbound.try_send(message(to_node::Body::AskHostConfig(AskHostConfig {}))).then_some(answers)
+        self.outbound.try_send(message(to_node::Body::AskHostConfig(AskHostConfig { reads_again }))).then_some(answers)
     }
 
     /// Asks this node whether the host of another one answers `within` this time.

@@ -10,6 +10,7 @@ use muster_model::inventory::Inventory;
 use muster_model::policy::reservation::Reservation;
 use muster_model::policy::tres::node_billing;
 use muster_model::resources::Tres;
+use muster_model::sched::Limits;
 use muster_proto::durable::NodePhase;
 use muster_proto::wire::{ListNodes, NodeInfo, NodeList};
 
@@ -129,8 +130,14 @@ impl NodeUsage {
     }
 }
 
+/// As in Slurm, only a start within `bf_window` counts.
 fn planned(member: &ReplicaContext) -> BTreeSet<String> {
-    let jobs: Vec<Arc<Job>> = member.local.take(|cluster| cluster.jobs.planned().take(PART_RECORDS).cloned().collect());
+    let limits = member.config().map_or_else(Limits::default, |config| Limits::of(&config));
+    let window_ms = u64::from(limits.bf_window_s) * 1_000;
+    let jobs: Vec<Arc<Job>> = member.local.take(|cluster| {
+        let is_near = |job: &&Arc<Job>| job.row.estimated_start_ms <= cluster.now_ms() + window_ms;
+        cluster.jobs.planned().take(PART_RECORDS).filter(is_near).cloned().collect()
+    });
     let lists: BTreeSet<&str> = jobs.iter().map(|job| job.row.estimated_nodes.as_str()).collect();
     lists.into_iter().flat_map(|list| hostlist::parse(list).unwrap_or_default()).collect()
 }

@@ -279,4 +279,18 @@ impl Record {
     pub fn begins_boot(&self, boot_id: &str) -> bool {
         matches!(&self.body, Some(record::Body::Boot(id)) if id == boot_id)
     }
+
+    /// Whether this journal ends with an attempt that the node has not released.
+    #[must_use]
+    pub fn have_live_attempt(journal: &[Self]) -> bool {
+        let mut is_live = std::collections::BTreeMap::new();
+        for body in journal.iter().filter_map(|record| record.body.as_ref()) {
+            if let record::Body::Attempt(row) = body {
+                is_live.insert((row.sluid, row.attempt), row.phase() < Phase::Released);
+            } else if let record::Body::Forgotten(row) = body {
+                is_live.remove(&(row.sluid, row.attempt));
+            }
+        }
+        is_live.into_values().any(|is_live| is_live)
+    }
 }

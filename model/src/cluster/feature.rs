@@ -47,6 +47,8 @@ features! {
     RanksOfEveryStep = 15, "The ranks of a step follow the topology even if its request does not ask for that.";
     Repairs = 15, "A controller with a damaged or reverted store replaces it, and the audit records the health of controllers.";
     FenceProbes = 15, "Fence devices are asked for their state each day, and a fence operation keeps the error of its agents.";
+    ChoiceOfDevices = 15, "The types of a GRES are taken in the order of `Gres=`, a device comes from the socket with the most free cores, and `LL_SHARED_GRES` spreads the parts of GPUs.";
+    ReservationAtEndOfJob = 15, "A reservation can begin in the second in which a job's time limit ends.";
 }
 
 impl Feature {

@@ -10,7 +10,7 @@ use muster_dialect::conf::NodeGres;
 use muster_dialect::tres::{GPU, MPS, is_part_of_gpu};
 use muster_proto::durable::{Device, GresFound};
 
-use crate::resources::{BitSet, DeviceWiring, GpuShares, GresFree, GresKind, Wiring};
+use crate::resources::{BitSet, DeviceWiring, GpuShares, GresFree, GresKind, NodeTotal, Wiring};
 
 /// Devices of one kind on one node that are numbered.
 const DEVICES_MAX: u32 = 4_096;
@@ -33,6 +33,39 @@ pub(super) fn pools(configured: &[NodeGres], found: &[GresFound]) -> Pools {
         }
     }
     pools
+}
+
+/// How the site chooses among the free devices of a node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct DeviceChoice {
+    /// Types are taken in the order of `Gres=`, and devices of one type by their sockets. Otherwise names and indexes decide.
+    pub is_ranked: bool,
+    /// `LL_SHARED_GRES`
+    pub spreads_shares: bool,
+}
+
+impl DeviceChoice {
+    pub(super) fn apply(self, configured: &[NodeGres], total: &mut NodeTotal) {
+        if !self.is_ranked {
+            return;
+        }
+        let mut gpu_ranks = BTreeMap::new();
+        // "gpu" is sorted before the names of its parts.
+        for (of, pool) in &mut total.gres {
+            let mut of_name = configured.iter().filter(|gres| gres.name == of.name);
+            pool.rank = of_name.position(|gres| kind_of(gres) == *of).unwrap_or(0) as u32;
+            if of.name == GPU && pool.rank != 0 {
+                gpu_ranks.extend(pool.indices.iter().map(|gpu| (gpu, pool.rank)));
+            }
+            if let Some(shares) = &mut pool.shares {
+                shares.ranks.clone_from(&gpu_ranks);
+                shares.spread_over = if self.spreads_shares { shares.free.clone() } else { BTreeMap::new() };
+            }
+        }
+        if let Some(wiring) = &mut total.wiring {
+            Arc::make_mut(wiring).ranks_sockets = true;
+        }
+    }
 }
 
 /// The GRES with `no_consume`. GPUs and others with device files are left out, because a job would not get their files.
@@ -97,7 +130,7 @@ fn add_shares(pools: &mut Pools, gres: &NodeGres, found: Option<&GresFound>) {
     };
     let free = gpus.iter().zip((1..=gpus.len()).rev()).map(share).collect();
     let one_gpu = found.map_or(gres.name == MPS, |found| found.one_sharing);
-    pools.insert(kind_of(gres), GresFree::of_shares(GpuShares { free, one_gpu }));
+    pools.insert(kind_of(gres), GresFree::of_shares(GpuShares { free, one_gpu, ..GpuShares::default() }));
 }
 
 /// `None`: any core serves each device, and all devices are alike.

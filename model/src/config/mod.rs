@@ -19,6 +19,7 @@ use muster_dialect::conf::{
 };
 use muster_proto::durable::{ConfigFiles, PartitionRow};
 
+pub use devices::DeviceChoice;
 pub use node_line::NodeLine;
 pub(crate) use node_names::NodeNames;
 pub use partition::Partition;

@@ -7,7 +7,7 @@ use muster_dialect::conf::{ConfiguredState, NodeConf, NodeGres, PowerTimes};
 use muster_dialect::tres::{GPU, SHARD};
 use muster_proto::durable::GresFound;
 
-use crate::config::devices;
+use crate::config::devices::{self, DeviceChoice};
 use crate::resources::{BitSet, GresKind, NodeTotal};
 
 /// Cores of one node: the length of a bitmap.
@@ -36,6 +36,8 @@ pub struct NodeLine {
     pub written_gres: Vec<NodeGres>,
     /// The type that shards have in `gres`, although `written_gres` gives them none.
     pub shard_type: Option<String>,
+    /// How free devices are chosen.
+    pub device_choice: DeviceChoice,
     /// `CpuBind`
     pub cpu_bind: DefaultBind,
     /// `Weight`
@@ -69,6 +71,7 @@ impl NodeLine {
         self.gres = self.written_gres.iter().map(lowered).collect();
         self.total.gres = devices::pools(&self.gres, found);
         self.total.wiring = devices::wiring(found);
+        self.device_choice.apply(&self.gres, &mut self.total);
     }
 
     /// Gives `total` the devices of `Gres`, whether the node has found them or not.
@@ -126,6 +129,7 @@ impl NodeLine {
             gres: conf.gres.clone(),
             written_gres: conf.gres.clone(),
             shard_type: None,
+            device_choice: DeviceChoice::default(),
             weight: conf.weight,
             cpu_bind: conf.cpu_bind,
             topology: conf.topology.clone(),

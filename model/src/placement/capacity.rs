@@ -331,7 +331,11 @@ fn choose_cores(request: &ResourceRequest, offer: FreeNode, count: u32, taken: &
         gres::near_cores(taken, total.wiring.as_deref().filter(|_| request.gres_binding != GresBinding::Disabled));
     let free =
         request.core_limits.allowed(usable_cores(offer), total, |gpu| includes_gpu(taken, gpu), offer.partition_cores);
-    let choice = CoreChoice { free: &free, per_socket: total.cores_per_socket, order };
+    // So that no task lies on two sockets.
+    let has_whole_tasks =
+        total.wiring.as_ref().is_some_and(|it| it.ranks_sockets) && !matches!(order, Order::Limited(_));
+    let per_device = if has_whole_tasks { cores_for(request, total, Portion { tasks: 1, devices: 0 }) } else { 1 };
+    let choice = CoreChoice { free: &free, per_socket: total.cores_per_socket, order, per_device };
     let chosen = choice.take(count, &near, request.gres_binding == GresBinding::Enforced)?;
     if !takes_sockets {
         return Some(chosen);

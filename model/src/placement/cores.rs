@@ -1,5 +1,7 @@
 //! Which of the free cores of a node a job or step gets. The orders are those that Slurm 26.05 shows.
 
+use std::collections::BTreeSet;
+
 use muster_dialect::distribution::{Distribution, Inner, NodeOrder};
 
 use crate::inventory::Select;
@@ -32,6 +34,8 @@ pub(crate) struct CoreChoice<'a> {
     pub(crate) free: &'a BitSet,
     pub(crate) per_socket: u32,
     pub(crate) order: Order,
+    /// A device that must have a near core gets so many, if there are enough for each device.
+    pub(crate) per_device: u32,
 }
 
 impl CoreChoice<'_> {
@@ -39,9 +43,12 @@ impl CoreChoice<'_> {
     /// are taken, and each device gets one, which can make them more than `count`. `None`: there are too few.
     pub(crate) fn take(&self, count: u32, near: &[&BitSet], enforced: bool) -> Option<BitSet> {
         let (mut chosen, mut close) = (BitSet::default(), BitSet::default());
+        let groups = near.iter().collect::<BTreeSet<_>>().len().max(1);
+        let each = (self.per_device as usize).min(count as usize / groups);
         for cores in near.iter().map(|cores| cores.common(self.free)) {
             if enforced && !cores.intersects(&chosen) {
                 chosen.insert(cores.iter().next()?);
+                cores.iter().take(each).for_each(|core| chosen.insert(core));
             }
             close.add(&cores);
         }

@@ -73,8 +73,9 @@ impl Preference<'_> {
                     false => chosen.iter().map(link).sum(),
                 };
                 let has_core = cores.len().min(self.cores) != 0;
+                let socket = self.socket_rank(&cores, &covered);
                 cores.add(&covered);
-                (has_core, cores.len().min(self.cores), links, Reverse(*index))
+                (has_core, cores.len().min(self.cores), links, socket, Reverse(*index))
             };
             let Some(best) = open.iter().max_by_key(rank) else { break };
             covered.add(&near(best));
@@ -82,6 +83,12 @@ impl Preference<'_> {
             open.remove(best);
         }
         chosen
+    }
+
+    /// Higher is better for a device with these `near` free cores: beside the earlier devices, or else with the most cores.
+    fn socket_rank(&self, near: &BitSet, of_earlier: &BitSet) -> Option<(bool, u32, Reverse<Option<u32>>)> {
+        let counts = self.cores != 0 && self.wiring?.ranks_sockets;
+        counts.then(|| (near.intersects(of_earlier), near.len(), Reverse(near.iter().next())))
     }
 }
 
@@ -99,8 +106,10 @@ pub(crate) fn take(
         let has = taken.iter().filter(|it| matches(request, &it.name, &it.r#type)).map(|it| it.count);
         let mut missing = count.saturating_sub(has.sum());
         while missing > 0 {
-            let mut pools = free.gres.iter().filter(|(of, _)| matches(request, &of.name, &of.kind));
-            let part = pools.find_map(|(of, pool)| part_of(of, pool, missing, &free.cores, preference))?;
+            let pools = free.gres.iter().filter(|(of, _)| matches(request, &of.name, &of.kind));
+            let parts =
+                pools.filter_map(|(of, pool)| Some((pool, part_of(of, pool, missing, &free.cores, preference)?)));
+            let (_, part) = parts.min_by_key(|(pool, part)| (load_of(pool, part), pool.rank))?;
             free.take_gres(&part);
             missing -= part.count;
             taken.push(part);
@@ -109,7 +118,7 @@ pub(crate) fn take(
     Some(taken)
 }
 
-/// Up to `count` of one pool. Parts of a GPU come from the fullest one that has all of them.
+/// Up to `count` of one pool. Parts of a GPU come from one that has all of them: the least loaded if they spread, else the fullest.
 fn part_of(
     of: &GresKind,
     pool: &GresFree,
@@ -126,8 +135,16 @@ fn part_of(
         preference.wiring.and_then(|it| it.cores(GPU, gpu)).is_some_and(|it| it.common(cores).len() < preference.cores)
     };
     let enough = shares.free.iter().filter(|(_, free)| pool.count.min(**free) >= count);
-    let (gpu, _) = enough.min_by_key(|(gpu, free)| (is_far(**gpu), **free))?;
+    let socket = |gpu| preference.socket_rank(&preference.wiring?.cores(GPU, gpu)?.common(cores), &BitSet::default());
+    let (gpu, _) = enough.min_by_key(|(gpu, free)| {
+        (is_far(**gpu), shares.load_ppm(**gpu), shares.ranks.get(gpu), Reverse(socket(**gpu)), **free)
+    })?;
     Some(allocation(of, &BitSet::from_iter([*gpu]), count))
+}
+
+/// The load of the GPU that `part` comes from, if its parts spread.
+fn load_of(pool: &GresFree, part: &GresAllocation) -> Option<u64> {
+    pool.shares.as_ref()?.load_ppm(BitSet::from_bytes(&part.indices).iter().next()?)
 }
 
 /// The whole devices that are left, for an exclusive job.

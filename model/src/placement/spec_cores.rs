@@ -17,7 +17,8 @@ pub(super) fn count(request: &ResourceRequest, total: &NodeTotal) -> u32 {
 pub(super) fn choose(total: &NodeTotal, count: u32) -> Option<BitSet> {
     let mut cores = total.core_set();
     let Some(more) = count.checked_sub(total.cores) else {
-        let choice = CoreChoice { free: &cores, per_socket: total.cores_per_socket, order: Order::Cyclic(1) };
+        let choice =
+            CoreChoice { free: &cores, per_socket: total.cores_per_socket, order: Order::Cyclic(1), per_device: 1 };
         return choice.take(count, &[], false);
     };
     total.system_cores.iter().take(more as usize).for_each(|core| cores.insert(core));

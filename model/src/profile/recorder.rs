@@ -63,6 +63,12 @@ impl Recorder {
         recording.sampled_ms = sample.now_ms;
     }
 
+    /// The time of an attempt's last sample, or else of its start.
+    #[must_use]
+    pub fn sampled_ms(&self, key: AttemptKey) -> Option<u64> {
+        self.0.get(&key).map(|recording| recording.sampled_ms)
+    }
+
     /// Counts the rest of a step that has ended, and adds the use of its GPUs to `usage`.
     pub fn end_step(&mut self, step: StepKey, usage: &mut Usage, now_ms: u64) {
         usage.gpu_measures = self.gpu_measures(step, &usage.measures);
@@ -144,7 +150,7 @@ fn count_processor_time(recording: &mut Recording, until_ms: u64) {
     recording.cpu_counted_ms = until_ms;
 }
 
-/// The load of a GPU is that of a moment. It stands for the time since the last sample, but not for a longer gap.
+/// The load of a GPU stands for the time since the last sample, but not for a longer gap.
 fn add_gpus(recording: &mut Recording, attempt: &SampledAttempt, sample: &Sample<'_>) {
     let gap_ms = sample.now_ms - recording.sampled_ms;
     let length_ms = gap_ms.min(2 * sample.period_ms.max(PAUSE_MS_MIN));

@@ -30,7 +30,7 @@ pub struct TaskLoad {
     pub resident_bytes: u64,
 }
 
-/// What a GPU does at this moment. `None`: the library does not know.
+/// What a GPU has done since the last sample, or does at this moment. `None`: the library does not know.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct GpuLoad {
     /// The share of the time in which it ran a kernel, 0 to 100.

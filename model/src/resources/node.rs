@@ -32,6 +32,8 @@ pub struct GresFree {
     pub numbered: bool,
     /// For `shard` and `mps`.
     pub shares: Option<Box<GpuShares>>,
+    /// A request for any type takes the type with the lowest rank first.
+    pub rank: u32,
 }
 
 /// Parts of GPUs. A job gets its parts from one GPU, which is then not given out whole or under another name.
@@ -41,12 +43,16 @@ pub struct GpuShares {
     pub free: BTreeMap<u32, u64>,
     /// Only one GPU of the node is shared at a time.
     pub one_gpu: bool,
+    /// With `LL_SHARED_GRES`, the whole count by number of the GPU: the least loaded one is taken. Otherwise empty.
+    pub spread_over: BTreeMap<u32, u64>,
+    /// The rank of each GPU's type, unless it is 0.
+    pub ranks: BTreeMap<u32, u32>,
 }
 
 impl GresFree {
     /// These numbered devices.
     pub fn of_devices(indices: BitSet) -> Self {
-        Self { count: indices.len().into(), indices, numbered: true, shares: None }
+        Self { count: indices.len().into(), indices, numbered: true, ..Self::default() }
     }
 
     /// These parts of GPUs.
@@ -94,6 +100,12 @@ impl GresFree {
 }
 
 impl GpuShares {
+    /// The allocated part of a GPU, in millionths. `None`: the parts do not spread.
+    pub fn load_ppm(&self, gpu: u32) -> Option<u64> {
+        let (all, free) = (u128::from(*self.spread_over.get(&gpu)?), u128::from(*self.free.get(&gpu)?));
+        u64::try_from((all.saturating_sub(free) * 1_000_000).checked_div(all)?).ok()
+    }
+
     fn sum(&self) -> u64 {
         self.free.values().fold(0, |sum, count| sum.saturating_add(*count))
     }
@@ -251,7 +263,7 @@ impl NodeFree {
             let pool = match first {
                 None => GresFree { count: gres.count, ..GresFree::default() },
                 Some(gpu) if is_part_of_gpu(&gres.name) => {
-                    GresFree::of_shares(GpuShares { free: [(gpu, gres.count)].into(), one_gpu: false })
+                    GresFree::of_shares(GpuShares { free: [(gpu, gres.count)].into(), ..GpuShares::default() })
                 }
                 Some(_) => GresFree::of_devices(indices),
             };
@@ -259,6 +271,15 @@ impl NodeFree {
         };
         let gres = allocation.gres.iter().map(devices).collect();
         Self { cores: BitSet::from_bytes(&allocation.cores), mem_mib: allocation.mem_mib, gres }
+    }
+
+    /// Gives its types of devices the order that they have on this node.
+    #[must_use]
+    pub fn ranked_as(mut self, total: &NodeTotal) -> Self {
+        for (of, pool) in &mut self.gres {
+            pool.rank = total.gres.get(of).map_or(0, |pool| pool.rank);
+        }
+        self
     }
 
     /// The part of `total` that is free beside `allocations`.

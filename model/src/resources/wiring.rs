@@ -13,6 +13,8 @@ pub struct Wiring {
     pub devices: BTreeMap<String, BTreeMap<u32, DeviceWiring>>,
     /// Names with `Flags=explicit`: exclusive jobs get these only if they request them.
     pub explicit: BTreeSet<String>,
+    /// Whether the free cores of their sockets decide between equal devices, and each gets the cores of a whole task.
+    pub ranks_sockets: bool,
 }
 
 /// The connections of one device.

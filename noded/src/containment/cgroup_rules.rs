@@ -105,7 +105,7 @@ impl CgroupRules {
         self.cgroups(groups, |core| cores.contains(core), denied_files)
     }
 
-    pub(super) fn denies_devices(&self) -> bool {
+    fn denies_devices(&self) -> bool {
         self.constrains && self.conf.constrain_devices
     }
 

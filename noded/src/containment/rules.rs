@@ -111,11 +111,6 @@ impl ConfinementRules {
         self.supervisor_variable.clone()
     }
 
-    /// Whether a step can open only the devices that it was given.
-    pub(crate) fn denies_devices(&self) -> bool {
-        self.cgroups.as_ref().is_some_and(CgroupRules::denies_devices)
-    }
-
     /// Fails if steps would be less confined than the site asks for. No step may start then. Makes the node's scope
     /// again if it is missing.
     pub(crate) fn check(&self) -> Result<(), String> {

@@ -15,11 +15,12 @@ use muster_dialect::address;
 use muster_dialect::conf::{self, Config, FeatureHelpers, NodeConf, Parsed, Scripts, Severity};
 use muster_model::agent::AgentOptions;
 use muster_noded::containment::ConfinementRules;
+use muster_noded::devices::NodeDevices;
 use muster_noded::journal::{FileJournal, MemoryJournal};
 use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::StepSettings;
-use muster_noded::{ConfigVersion, Hooks, JournalStore, NodePlugins, Settings, devices, host};
+use muster_noded::{ConfigVersion, Hooks, JournalStore, NodePlugins, Settings, host};
 use muster_proto::durable::Hardware;
 use muster_spank::Plugstack;
 use tokio::sync::watch;
@@ -183,7 +184,6 @@ impl Configuration {
             ("SlurmdPidFile", self.pid_file != newer.pid_file),
             ("SlurmdLogFile", self.log != newer.log),
             ("SlurmUser", old.slurm_user != new.slurm_user),
-            ("gres.conf", devices::lines_of(old, &self.node.name) != devices::lines_of(new, &self.node.name)),
             ("l3cache_as_socket or numa_node_as_socket", self.socket_unit(flags) != newer.socket_unit(flags)),
             ("TmpFS", old.tmp_fs != new.tmp_fs),
             ("AuthType", used.auth_type != wanted.auth_type),
@@ -323,7 +323,7 @@ impl Configuration {
         MeterSettings::of(&self.config, &self.node, &self.path)
     }
 
-    pub(super) fn step_settings(&self) -> StepSettings {
+    pub(super) fn step_settings(&self, devices: NodeDevices) -> StepSettings {
         let scripts = &self.config.scripts;
         let hooks = Hooks {
             reboot: self.config.reboot_program.clone(),
@@ -348,7 +348,7 @@ impl Configuration {
         StepSettings {
             node_name: self.node.name.clone(),
             slurm_conf: self.path.to_string_lossy().into_owned(),
-            gres: self.hardware.borrow().gres.clone(),
+            devices,
             fatal_xids: self.config.fatal_xids(),
             program: self.program.clone(),
             hooks,

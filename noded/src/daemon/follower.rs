@@ -4,19 +4,20 @@
 //! over a version. [`muster_dialect::conf::on_host`] says which of their parts stay local.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use anyhow::{Result, bail};
 use muster_channel::Home;
 use muster_channel::outside::Lane;
-use muster_dialect::conf::{MAIN_FILE, Parsed, local_files};
+use muster_dialect::conf::{Diagnostic, MAIN_FILE, Parsed, Severity, file_name, local_files, on_host};
 use muster_model::agent::AgentOptions;
+use muster_noded::devices::DeviceSearch;
 use muster_noded::meters::MeterSettings;
 use muster_noded::spool::Spool;
 use muster_noded::supervisors::Supervisors;
 use muster_noded::{ConfigFollower, ConfigVersion, NodePlugins, stored_config};
-use muster_proto::durable::{GresFound, Hardware};
+use muster_proto::durable::Hardware;
 use muster_proto::wire::HostConfig;
 use tokio::sync::{Notify, watch};
 use tracing::{error, info, warn};
@@ -101,10 +102,20 @@ pub(super) struct Follower {
     pub(super) controllers: watch::Sender<Vec<String>>,
     pub(super) slurm_uid: watch::Sender<Option<u32>>,
     pub(super) later_address: watch::Sender<Option<String>>,
+    /// It changes only in the lane of the configuration.
+    pub(super) search: watch::Sender<DeviceSearch>,
+    /// Set when the agent has started.
+    pub(super) job_check: OnceLock<Box<dyn Fn() -> bool + Send + Sync>>,
 }
 
 impl Follower {
-    pub(super) fn new(started: Configuration, progress: Progress, flags: Flags, supervisors: Supervisors) -> Self {
+    pub(super) fn new(
+        started: Configuration,
+        progress: Progress,
+        flags: Flags,
+        supervisors: Supervisors,
+        search: DeviceSearch,
+    ) -> Self {
         let plugins = watch::Sender::new(Some(started.plugins()));
         let meters = watch::Sender::new(started.meters());
         let controllers = watch::Sender::new(started.controllers(&flags));
@@ -117,16 +128,10 @@ impl Follower {
             controllers,
             slurm_uid: watch::Sender::default(),
             later_address: watch::Sender::default(),
+            search: watch::Sender::new(search),
+            job_check: OnceLock::new(),
             progress: Mutex::new(progress),
         }
-    }
-
-    /// SIGHUP: takes the local parts of the host's own files again. The version stays.
-    ///
-    /// Blocks: it reads these files.
-    pub(super) fn read_again(&self) -> Option<AgentOptions> {
-        let version = self.progress().handed_over.clone()?;
-        self.apply(&version)
     }
 
     /// Tells when the list of plug-ins changes. This host's own files may change without a new version.
@@ -147,10 +152,37 @@ impl Follower {
     }
 
     /// Steps get the devices first, because the cluster gives them out as soon as the node has registered again.
-    pub(super) fn set_devices(&self, devices: Vec<GresFound>) {
-        info!("the devices of this node have changed, so it registers again");
-        self.supervisors.set_devices(devices.clone());
-        self.started.hardware.send_modify(|hardware| hardware.gres = devices);
+    ///
+    /// Blocks: it writes to the spool.
+    pub(super) fn set_search(&self, search: DeviceSearch) {
+        let devices = search.devices().clone();
+        if devices != *self.search.borrow().devices() {
+            search.record();
+            self.supervisors.set_devices(devices.clone());
+        }
+        self.search.send_replace(search);
+        if devices.present != self.started.hardware.borrow().gres {
+            info!("the devices of this node have changed, so it registers again");
+            self.started.hardware.send_modify(|hardware| hardware.gres = devices.present);
+        }
+    }
+
+    pub(super) fn has_jobs(&self) -> bool {
+        self.job_check.get().is_none_or(|has_jobs| has_jobs())
+    }
+
+    /// The previous devices may include one that the new lines were meant to take out.
+    ///
+    /// Blocks: it writes to the spool.
+    fn withdraw_devices_of_bad_lines(&self, version: &ConfigVersion, own: &Parsed) {
+        let is_of_gres =
+            |found: &Diagnostic| found.severity == Severity::Error && file_name(&found.file) == "gres.conf";
+        let search = self.search.borrow().clone();
+        if on_host(&version.files.texts(), own).diagnostics.iter().any(is_of_gres)
+            && let Some(search) = search.without_lines()
+        {
+            self.set_search(search);
+        }
     }
 
     fn progress(&self) -> MutexGuard<'_, Progress> {
@@ -168,13 +200,26 @@ impl ConfigFollower for Follower {
         self.progress().handed_over = Some(handed_over.clone());
         self.progress().conf_hash = conf_hash(&own);
         let newer = self.started.under(handed_over, &own, &self.flags);
-        let newer = newer
-            .inspect_err(|why| error!("version {version} cannot be used here, so nothing changes: {why:#}"))
-            .ok()?;
+        let newer = newer.inspect_err(|why| error!("version {version} cannot be used here: {why:#}"));
+        let Ok(newer) = newer else {
+            // May wait: this runs in the lane of the configuration.
+            self.withdraw_devices_of_bad_lines(handed_over, &own);
+            return None;
+        };
         newer.warnings.iter().chain(&errors(&own, &newer)).for_each(|line| warn!("{line}"));
         log::reconfigure(&newer.config);
         self.controllers.send_replace(newer.controllers(&self.flags));
-        self.supervisors.reconfigure(newer.step_settings());
+        let search = self.search.borrow().clone();
+        self.supervisors.reconfigure(newer.step_settings(search.devices().clone()));
+        // May wait: this runs in the lane of the configuration.
+        if let Some(mut search) = search.under(&newer.config, &newer.node, self.has_jobs()) {
+            if !search.lacks_detection() {
+                self.set_search(search.clone());
+            }
+            // May wait: as above.
+            search.refresh(|| self.has_jobs());
+            self.set_search(search);
+        }
         self.plugins.send_replace(Some(newer.plugins()));
         let meters = newer.meters();
         // May wait: this runs in the lane of the configuration.
@@ -189,6 +234,11 @@ impl ConfigFollower for Follower {
             warn!("these changes need a restart of this daemon, during which steps continue: {keys}");
         }
         Some(newer.agent_options())
+    }
+
+    fn read_again(&self) -> Option<AgentOptions> {
+        let version = self.progress().handed_over.clone()?;
+        self.apply(&version)
     }
 
     fn controllers(&self) -> Vec<String> {

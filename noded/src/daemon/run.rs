@@ -94,8 +94,12 @@ fn run(flags: &Flags) -> Result<()> {
     if flags.print_devices {
         count_as_sockets(own.configuration.socket_unit(flags));
         tracing_subscriber::fmt().without_time().with_target(false).with_writer(std::io::stderr).init();
-        let search = DeviceSearch::start(&own.configuration.config, &own.configuration.node, None);
-        search.inventory().iter().flat_map(muster_noded::devices::lines).for_each(|line| println!("{line}"));
+        let search = DeviceSearch::start(&own.configuration.config, &own.configuration.node, None, false);
+        search
+            .numbered_as_in(&own.configuration.spool)
+            .iter()
+            .flat_map(muster_noded::devices::lines)
+            .for_each(|line| println!("{line}"));
         return Ok(());
     }
     muster_channel::Home::of_host().check_format_for(&path, &own.configuration.config.cluster_name)?;
@@ -147,28 +151,34 @@ async fn serve(
     reap_inherited();
     muster_channel::spawn(muster_noded::host::log_troubles_loop());
     let journal = Arc::new(FileJournal::open(&spool.journal()).context("the node's journal")?.with_room());
+    let records = journal_records(&*journal)?;
+    let is_first_start_of_boot = !records.iter().any(|record| record.begins_boot(&muster_noded::host::boot_id()));
+    let has_jobs = !is_first_start_of_boot && Record::have_live_attempt(&records);
     // May wait: there is no session yet.
-    let mut search = DeviceSearch::start(&configuration.config, &configuration.node, Some(&spool.path));
-    if !search.is_complete() && is_first_start_of_boot(&*journal)? {
+    let mut search = DeviceSearch::start(&configuration.config, &configuration.node, Some(&spool.path), has_jobs);
+    if !search.is_complete() && is_first_start_of_boot {
         // May wait: there is no session yet, and no job with a lease.
         search.wait_for_devices();
     }
-    let gres = search.inventory();
+    // May wait: there is no session yet.
+    search.record();
+    let gres = search.devices().present.clone();
     configuration
         .hardware
         .send_replace(Hardware { gres, ..muster_noded::host::discover(&configuration.config.tmp_fs) });
     let mut settings = configuration.settings(flags, spool)?;
     let Protected { credentials, tls, .. } = protection::protect(configuration, &settings.listen, &platform).await?;
-    let supervisors = Supervisors::new(spool, configuration.step_settings()).context("the thread of the spool")?;
+    let supervisors = Supervisors::new(spool, configuration.step_settings(search.devices().clone()))
+        .context("the thread of the spool")?;
     let _watchdog = supervisors.start_watchdog().context("the thread of the watchdog")?;
     if flags.clean_start {
         // May wait: there is no session yet.
         clean(&*journal, &spool.path)?;
         settings.config_store.replace(&[])?;
     }
-    let follower = Arc::new(Follower::new(configuration.clone(), progress, flags.clone(), supervisors.clone()));
+    let follower = Arc::new(Follower::new(configuration.clone(), progress, flags.clone(), supervisors.clone(), search));
     settings.config_follower = Some(follower.clone());
-    device_tasks::start(configuration, search, &follower, &supervisors).await;
+    device_tasks::start(&follower, &supervisors).await;
     muster_channel::spawn(late_host::hardware_loop(configuration.clone(), follower.clone()));
     if let Some(registered) = settings.advertise.clone()
         && configuration.is_fixed_node()
@@ -182,7 +192,7 @@ async fn serve(
     ));
     let of_meters = supervisors.clone();
     let meters =
-        HostMeters::start(follower.meters.subscribe(), move || of_meters.gpus(), config_store(&spool.energy()));
+        HostMeters::start(follower.meters.subscribe(), move || of_meters.all_gpus(), config_store(&spool.energy()));
     settings.meters = Some(Arc::new(meters));
     let plugins = muster_channel::spawn(NodePlugins::daemon_loop(follower.plugins.subscribe()));
     info!("{} as node {} of cluster {}", version(), settings.node_name, settings.cluster);
@@ -194,6 +204,7 @@ async fn serve(
         muster_channel::spawn(joined::renew_loop(tls.clone(), follower.controllers.subscribe()));
     }
     let noded = Noded::start(settings, platform.with_tls(tls.as_ref()), credentials, steps, journal).await?;
+    follower.job_check.get_or_init(|| Box::new(noded.job_check()));
     configuration.protection.record_start(&protection::record(configuration));
     configuration.record_address();
     if let Some(tls) = tls {
@@ -206,11 +217,9 @@ async fn serve(
     stop
 }
 
-fn is_first_start_of_boot(journal: &dyn JournalStore) -> Result<bool> {
-    let boot = muster_noded::host::boot_id();
+fn journal_records(journal: &dyn JournalStore) -> Result<Vec<Record>> {
     let loaded = journal.load().context("the node's journal")?;
-    let mut records = loaded.records.iter().filter_map(|bytes| Record::decode(&bytes[..]).ok());
-    Ok(!records.any(|record| record.begins_boot(&boot)))
+    Ok(loaded.records.iter().filter_map(|bytes| Record::decode(&bytes[..]).ok()).collect())
 }
 
 /// Says that the daemon is ready when no signal can kill it any more, and stops it when it is told to.

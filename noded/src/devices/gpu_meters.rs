@@ -1,7 +1,6 @@
 //! The energy of the node's GPUs, from the library of their vendor.
 
 use muster_model::energy::{MeterValue, Sample};
-use muster_proto::durable::Device;
 
 use super::messages::{Reading, Vendor};
 use super::node_gpus::NodeGpus;
@@ -12,22 +11,17 @@ pub(crate) fn gpu_samples(gpus: &NodeGpus) -> Vec<Result<Sample, String>> {
         return Vec::new();
     }
     let readings = gpus.readings().unwrap_or_else(|why| vec![Err(why.to_string())]);
-    let misnumbered = gpus.misnumbered(&readings);
-    let mut samples: Vec<_> = readings.into_iter().map(|reading| sample(gpus, &misnumbered, reading?)).collect();
+    let mut samples: Vec<_> = readings.into_iter().map(|reading| sample(gpus, reading?)).collect();
     if gpus.vendor() == Some(Vendor::Amd) {
         join_dies(&mut samples);
     }
     samples
 }
 
-/// A GPU whose device file is not among those of the node's GRES belongs to no job. The jobs of misnumbered GPUs share
-/// the meters of all of them, which makes their energy an estimate.
-fn sample(gpus: &NodeGpus, misnumbered: &[&Device], reading: Reading) -> Result<Sample, String> {
-    let mut devices: Vec<&Device> = gpus.devices.iter().filter(|it| it.files.contains(&reading.file)).collect();
-    if devices.iter().any(|device| misnumbered.contains(device)) {
-        devices = misnumbered.to_vec();
-    }
-    let indexes = devices.iter().map(|device| device.index).collect();
+/// A GPU whose device file is not among those of the node's GRES belongs to no job.
+fn sample(gpus: &NodeGpus, reading: Reading) -> Result<Sample, String> {
+    let devices = gpus.devices.iter().filter(|it| it.files.contains(&reading.file));
+    let indexes = devices.map(|device| device.index).collect();
     Ok(Sample { meter: reading.file, gpus: Some(indexes), value: reading.energy?.into() })
 }
 

@@ -31,23 +31,20 @@ pub fn problem_probe(subject: &'static str, problem: watch::Receiver<Option<Stri
 #[derive(Default)]
 pub struct GpuProbe {
     library_problem: watch::Sender<Option<String>>,
-    order_problem: watch::Sender<Option<String>>,
     /// The GPUs of the last sample, and the time at which the next one is due.
     last: Option<(NodeGpus, Instant)>,
 }
 
 impl GpuProbe {
-    /// Returns the entries for the node's trials.
+    /// Returns the entry for the node's trials.
     #[must_use]
-    pub fn probes(&self) -> [Thing; 2] {
-        let library = problem_probe(LIBRARY, self.library_problem.subscribe());
-        [library, problem_probe("GPU order", self.order_problem.subscribe())]
+    pub fn probe(&self) -> Thing {
+        problem_probe(LIBRARY, self.library_problem.subscribe())
     }
 
     /// Forgets all results, because nothing is measured.
     pub fn clear(&mut self) {
         self.library_problem.send_replace(None);
-        self.order_problem.send_replace(None);
         self.last = None;
     }
 
@@ -63,25 +60,18 @@ impl GpuProbe {
         self.last = Some((gpus, Instant::now() + pause));
         let library_problem = result.as_ref().err().map(|why| format!("the use of GPUs cannot be measured: {why}"));
         self.library_problem.send_replace(library_problem);
-        self.order_problem.send_replace(result.unwrap_or_default());
     }
 }
 
-/// Returns the problem with the order of the GPUs, if there is one.
-fn try_sample(gpus: &NodeGpus) -> Result<Option<String>, String> {
+fn try_sample(gpus: &NodeGpus) -> Result<(), String> {
     // The GPUs of other vendors have the same device files as those of AMD.
     if gpus.vendor() == Some(Vendor::Amd) && !Path::new("/sys/module/amdgpu").exists() {
-        return Ok(None);
+        return Ok(());
     }
     let readings = gpus.readings().map_err(|why| why.to_string())?;
     if let Some(device) = gpus.devices.iter().find(|device| reading_of(device, &readings).is_none()) {
         let error = readings.into_iter().find_map(Result::err);
         return Err(error.unwrap_or_else(|| format!("the library does not list {}", device.files.join(","))));
     }
-    let Some(device) = gpus.misnumbered(&readings).first().copied() else { return Ok(None) };
-    Ok(Some(format!(
-        "the use of {} is not known, because the vendor's runtime may have another number for it. \
-         Name all GPUs in gres.conf, and set ConstrainDevices=yes",
-        device.files.join(",")
-    )))
+    Ok(())
 }

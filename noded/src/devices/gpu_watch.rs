@@ -47,6 +47,10 @@ struct NodeState {
     has_failed: bool,
     /// Whether the last check was made with `muster_gpu_faults`.
     is_watched: bool,
+    /// The device files of that check.
+    files: BTreeSet<String>,
+    /// A GPU was taken out since NVML was last asked.
+    has_fewer_gpus: bool,
 }
 
 #[derive(Default)]
@@ -100,6 +104,13 @@ impl GpuWatch {
             self.health.send_if_modified(|health| std::mem::take(health) != GpuHealth::default());
             self.problem.send_replace(None);
         }
+        let files: BTreeSet<String> = gpus.files().cloned().collect();
+        let before = std::mem::replace(&mut self.node().files, files.clone());
+        // The lost GPU may be the one that gres.conf no longer names. Otherwise this check finds it again.
+        if !before.is_subset(&files) {
+            self.node().has_fewer_gpus = true;
+            self.health.send_if_modified(|health| !std::mem::take(&mut health.lost).is_empty());
+        }
         let has_work = fatal_xids.is_some() || self.node().is_watched;
         if !has_work || gpus.files().next().is_none() {
             return;
@@ -138,7 +149,8 @@ impl GpuWatch {
 
     /// A node that has failed is still checked now and then, because it may have been repaired or resumed.
     fn is_due(&self, library: &LibraryState) -> bool {
-        let Some(closed_at) = library.closed_at else { return true };
+        let has_fewer_gpus = std::mem::take(&mut self.node().has_fewer_gpus);
+        let Some(closed_at) = library.closed_at.filter(|_| !has_fewer_gpus) else { return true };
         if !self.is_out_of_service() {
             return closed_at.elapsed() >= library.retry_pause;
         }
@@ -156,7 +168,7 @@ impl GpuWatch {
             Ok(report) => report,
             Err(why) => return Verdict::Unknown(why.to_string()),
         };
-        for (file, xid) in &report.xids {
+        for (file, xid) in report.xids.iter().filter(|(file, _)| files.contains(file)) {
             self.note_xid(file, *xid, fatal_xids);
         }
         library.evidence.judge(files, &report)

@@ -43,7 +43,7 @@ pub(super) struct Detected {
     pub(super) uuid: String,
     /// Empty for a whole GPU.
     pub(super) mig_uuid: String,
-    /// Only an earlier detection has found it. It stays in the list, so that the later GPUs keep their indexes.
+    /// In a spool of 0.6.0: only an earlier detection has found it, and it holds its place in the list.
     #[serde(default)]
     pub(super) is_missing: bool,
 }
@@ -54,10 +54,10 @@ pub(super) struct Reading {
     pub(super) file: String,
     /// Its number in the vendor's runtime, for a process that can open all GPUs. `None`: the runtime does not list it.
     pub(super) number: Option<u32>,
-    /// The name of the product, if the runtime's order depends on it. By default, CUDA counts the fastest GPU first.
-    pub(super) model: Option<String>,
     #[serde(with = "GpuLoadFields")]
     pub(super) load: GpuLoad,
+    /// The driver's own samples of the last seconds: the age of each in milliseconds, and its load in percent.
+    pub(super) history: Vec<(u64, u32)>,
     pub(super) energy: Result<Energy, String>,
 }
 

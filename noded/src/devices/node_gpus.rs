@@ -1,6 +1,7 @@
 //! The GPUs that this node gives out, and which readings of the vendor's library belong to them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use muster_dialect::tres::GPU;
 use muster_proto::durable::{Device, GresFound};
@@ -12,14 +13,12 @@ use super::messages::{EachGpu, Reading, Request, Vendor};
 #[derive(Clone, PartialEq)]
 pub struct NodeGpus {
     pub(super) devices: Vec<Device>,
-    /// A job cannot open the GPUs of other jobs.
-    is_confined: bool,
 }
 
 impl NodeGpus {
-    pub(crate) fn new(gres: &[GresFound], is_confined: bool) -> Self {
+    pub(crate) fn new(gres: &[GresFound]) -> Self {
         let gpus = gres.iter().filter(|found| found.name == GPU);
-        Self { devices: gpus.flat_map(|found| found.devices.clone()).collect(), is_confined }
+        Self { devices: gpus.flat_map(|found| found.devices.clone()).collect() }
     }
 
     pub(super) fn files(&self) -> impl Iterator<Item = &String> {
@@ -52,76 +51,22 @@ impl NodeGpus {
         }
     }
 
-    /// Lists the devices whose jobs may be using another GPU than that of the device file.
-    pub(super) fn misnumbered(&self, readings: &EachGpu<Reading>) -> Vec<&Device> {
-        self.devices.iter().filter(|device| self.is_misnumbered(device, readings)).collect()
+    /// The device files of all GPUs of the host, as the vendor's runtime counts them. NVIDIA's does with `PCI_BUS_ID`.
+    /// Also returns whether every GPU has answered.
+    pub(super) fn runtime_order(&self, timeout: Duration) -> Result<(Vec<String>, bool), LibraryError> {
+        let Some(vendor) = self.vendor() else { return Ok((Vec::new(), true)) };
+        let readings: EachGpu<Reading> = ask_vendors(&[vendor], Request::Sample, timeout)?;
+        let is_whole = readings.iter().all(Result::is_ok);
+        let numbered = readings.into_iter().flatten().filter_map(|reading| Some((reading.number?, reading.file)));
+        Ok((BTreeMap::from_iter(numbered).into_values().collect(), is_whole))
     }
 
-    /// A job chooses its GPU by a number, and the runtime counts the GPUs that the job can open in an order of its own.
-    fn is_misnumbered(&self, device: &Device, readings: &EachGpu<Reading>) -> bool {
-        let Some(own) = reading_of(device, readings) else { return false };
-        if !device.uuid.is_empty() {
-            return false;
-        }
-        if !self.is_confined {
-            return own.number != Some(device.index) || self.has_several_models(readings);
-        }
-        // `ConstrainDevices` does not hide a GPU that gres.conf leaves out.
-        let mut earlier = readings.iter().flatten().filter(|other| other.number.is_some() && other.number < own.number);
-        earlier.any(|other| self.files().all(|file| *file != other.file))
-    }
-
-    /// The order then depends on `CUDA_DEVICE_ORDER`, which each process can set.
-    fn has_several_models(&self, readings: &EachGpu<Reading>) -> bool {
-        let models = self.devices.iter().filter_map(|device| reading_of(device, readings)?.model.as_ref());
-        models.collect::<BTreeSet<_>>().len() > 1
+    /// Whether `order` has each of these GPUs.
+    pub(super) fn are_in(&self, order: &[String]) -> bool {
+        self.devices.iter().all(|device| device.files.iter().any(|file| order.contains(file)))
     }
 }
 
 pub(super) fn reading_of<'a>(device: &Device, readings: &'a EachGpu<Reading>) -> Option<&'a Reading> {
     readings.iter().flatten().find(|reading| device.files.contains(&reading.file))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// gres.conf has the files a, b and c. `order` has the files as the runtime counts them. A capital is another model.
-    fn misnumbered(order: &str, is_confined: bool, uuid: &str) -> String {
-        let device = |(index, file): (u32, char)| Device {
-            index,
-            files: vec![file.into()],
-            uuid: uuid.into(),
-            ..Device::default()
-        };
-        let reading = |(number, file): (u32, char)| {
-            let model = Some(if file.is_uppercase() { "fast" } else { "slow" }.to_owned());
-            let file = file.to_ascii_lowercase().to_string();
-            Ok(Reading { file, number: Some(number), model, load: Default::default(), energy: Err("".into()) })
-        };
-        let gpus = NodeGpus { devices: (0..).zip("abc".chars()).map(device).collect(), is_confined };
-        let readings = (0..).zip(order.chars()).map(reading).collect();
-        gpus.misnumbered(&readings).iter().map(|device| device.files[0].as_str()).collect()
-    }
-
-    #[test]
-    fn differing_orders_matter_only_if_a_job_chooses_among_all_gpus_by_number() {
-        assert_eq!(misnumbered("abc", false, ""), "");
-        assert_eq!(misnumbered("bac", false, ""), "ab");
-        assert_eq!(misnumbered("bac", true, ""), "");
-        assert_eq!(misnumbered("bac", false, "GPU-1"), "");
-    }
-
-    #[test]
-    fn the_order_of_different_models_is_not_known() {
-        assert_eq!(misnumbered("abC", false, ""), "abc");
-        assert_eq!(misnumbered("abC", true, ""), "");
-        assert_eq!(misnumbered("abC", false, "GPU-1"), "");
-    }
-
-    #[test]
-    fn a_gpu_that_is_not_configured_shifts_the_later_numbers() {
-        assert_eq!(misnumbered("axbc", false, ""), "bc");
-        assert_eq!(misnumbered("axbc", true, ""), "bc");
-    }
 }

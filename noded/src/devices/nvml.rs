@@ -1,6 +1,7 @@
 //! NVIDIA's GPUs and their MIG devices. Sources: the NVML API reference, and the MIG user guide.
 
 use std::ffi::{c_char, c_ulong};
+use std::ptr;
 
 use muster_model::profile::GpuLoad;
 use nvml_wrapper_sys::bindings::{self as sys, NvmlLib, nvmlDevice_t as Handle};
@@ -11,6 +12,8 @@ use super::vendor::{self, GPUS_MAX};
 
 /// `NVML_NVLINK_MAX_LINKS` of the newest drivers. The binding has a lower one.
 const NVLINKS: u32 = 36;
+/// Samples of the load that are read of one GPU.
+const SAMPLES_MAX: u32 = 4_096;
 /// Maps MIG instances to their device files.
 const MIG_MINORS: &str = "/proc/driver/nvidia-caps/mig-minors";
 /// `CUDA_VISIBLE_DEVICES` alone.
@@ -67,8 +70,8 @@ impl Nvml {
         let read = |(number, gpu): (u32, Result<Gpu, NvmlError>)| {
             let gpu = gpu?;
             let energy = self.energy(gpu.handle).map_err(String::from);
-            let model = self.name(gpu.handle).ok();
-            Ok(Reading { file: gpu.file(), number: Some(number), model, load: self.load(gpu.handle), energy })
+            let (load, history) = (self.load(gpu.handle), self.history(gpu.handle).unwrap_or_default());
+            Ok(Reading { file: gpu.file(), number: Some(number), load, history, energy })
         };
         Ok((0..).zip(self.gpus()?).map(read).collect())
     }
@@ -108,9 +111,41 @@ impl Nvml {
     fn load(&self, gpu: Handle) -> GpuLoad {
         // SAFETY: as in `gpu`.
         let rates = unsafe { nvml_get!(self, nvmlDeviceGetUtilizationRates(gpu)) }.ok();
+        let (used, total) = self.memory(gpu).ok().unzip();
+        vendor::plausible_load(rates.map(|it| it.gpu), used, total)
+    }
+
+    /// The used bytes, and all bytes. Before release 510, the driver counts what it reserves for itself as used.
+    fn memory(&self, gpu: Handle) -> Result<(u64, u64), NvmlError> {
+        let version = size_of::<sys::nvmlMemory_v2_t>() as u32 | (2 << 24);
+        let mut memory = sys::nvmlMemory_v2_t { version, total: 0, reserved: 0, free: 0, used: 0 };
         // SAFETY: as in `gpu`.
-        let memory = unsafe { nvml_get!(self, nvmlDeviceGetMemoryInfo(gpu)) }.ok();
-        vendor::plausible_load(rates.map(|it| it.gpu), memory.map(|it| it.used), memory.map(|it| it.total))
+        if unsafe { nvml_call!(self, nvmlDeviceGetMemoryInfo_v2(gpu, &mut memory)) }.is_ok() {
+            return Ok((memory.used, memory.total));
+        }
+        // SAFETY: as in `gpu`.
+        unsafe { nvml_get!(self, nvmlDeviceGetMemoryInfo(gpu)) }.map(|memory| (memory.used, memory.total))
+    }
+
+    /// The driver samples the load several times a second, and keeps the newest samples. Their times are of the wall clock.
+    fn history(&self, gpu: Handle) -> Result<Vec<(u64, u32)>, NvmlError> {
+        const LOAD: sys::nvmlSamplingType_t = sys::nvmlSamplingType_enum_NVML_GPU_UTILIZATION_SAMPLES;
+        let (mut kind, mut count) = (0, 0);
+        // SAFETY: as in `gpu`. Without a buffer, the call only tells the number of samples.
+        unsafe { nvml_call!(self, nvmlDeviceGetSamples(gpu, LOAD, 0, &mut kind, &mut count, ptr::null_mut())) }?;
+        // SAFETY: a sample has only numbers.
+        let mut samples = vec![unsafe { std::mem::zeroed::<sys::nvmlSample_t>() }; count.min(SAMPLES_MAX) as usize];
+        count = samples.len() as u32;
+        // SAFETY: as in `gpu`, and the buffer has room for `count` samples.
+        unsafe { nvml_call!(self, nvmlDeviceGetSamples(gpu, LOAD, 0, &mut kind, &mut count, samples.as_mut_ptr())) }?;
+        if kind != sys::nvmlValueType_enum_NVML_VALUE_TYPE_UNSIGNED_INT {
+            return Ok(Vec::new());
+        }
+        let now_ms = (muster_channel::Platform::real().wall_ms)();
+        // SAFETY: `kind` names this member of the union.
+        let aged =
+            |it: &sys::nvmlSample_t| (now_ms.saturating_sub(it.timeStamp / 1_000), unsafe { it.sampleValue.uiVal });
+        Ok(samples.iter().take(count as usize).map(aged).filter(|(_, percent)| *percent <= 100).collect())
     }
 
     /// The GPU itself, or its MIG devices.

@@ -101,7 +101,7 @@ impl Rsmi {
             let file = device_file(self, index)?;
             let number = order.iter().position(|listed| *listed == file).map(|at| at as u32);
             let energy = self.counter(index).or_else(|_| self.power(index));
-            Ok(Reading { file, number, model: None, load: self.load(index), energy })
+            Ok(Reading { file, number, load: self.load(index), history: Vec::new(), energy })
         };
         Ok((0..self.count()?).map(read).collect())
     }

@@ -5,7 +5,7 @@ use std::io;
 use std::sync::{Arc, Mutex};
 
 use muster_channel::{Credentials, Platform, PortKind, ResumeKey, serve_for};
-use muster_model::agent::{Agent, AgentOptions, Record, SupervisorState};
+use muster_model::agent::{Agent, AgentOptions, Phase, Record, SupervisorState};
 use muster_proto::wire::AttemptHere;
 use prost::Message;
 use thiserror::Error;
@@ -175,6 +175,12 @@ impl Noded {
         agent_loop.key_tester = key_tester;
         let running = muster_channel::spawn(agent_loop.run(actions, ended, inbox, stopped));
         Ok(Self { address, restart, agent, stop, running })
+    }
+
+    /// Returns a function that says whether the node has an attempt which it has not released.
+    pub fn job_check(&self) -> impl Fn() -> bool + Send + Sync + use<> {
+        let agent = self.agent.clone();
+        move || agent.lock().expect("no holder of this lock panics").attempts().any(|row| row.phase() < Phase::Released)
     }
 
     /// Applies changed options to everything that starts or ends from now on.

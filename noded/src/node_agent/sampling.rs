@@ -118,15 +118,29 @@ impl Sampler {
 
     fn due(&self, period_ms: u64) -> Vec<SampledAttempt> {
         let now_ms = self.now_ms();
+        let gpu_period_ms = self.probes.gpu_period().map_or(period_ms, |most| period_ms.min(most.as_millis() as u64));
         let agent = self.agent();
         let mut recorder = self.recorder();
         recorder.retain(|key| agent.attempt(key).is_some());
-        sampled_attempts(&agent).into_iter().filter(|attempt| recorder.is_due(attempt, now_ms, period_ms)).collect()
+        let is_due = |attempt: &SampledAttempt| {
+            recorder.is_due(attempt, now_ms, if attempt.gpus.is_empty() { period_ms } else { gpu_period_ms })
+        };
+        sampled_attempts(&agent).into_iter().filter(is_due).collect()
+    }
+
+    /// The time since the last sample, for each GPU of these attempts.
+    fn gpu_periods_ms(&self, due: &[SampledAttempt]) -> BTreeMap<u32, u64> {
+        let (now_ms, recorder) = (self.now_ms(), self.recorder());
+        let mut periods_ms = BTreeMap::new();
+        for attempt in due {
+            let period_ms = now_ms.saturating_sub(recorder.sampled_ms(attempt.key).unwrap_or(now_ms));
+            periods_ms.extend(attempt.gpus.iter().map(|gpu| (*gpu, period_ms)));
+        }
+        periods_ms
     }
 
     async fn sample(&self, due: &[SampledAttempt], period_ms: u64) {
-        let has_gpus = due.iter().any(|attempt| !attempt.gpus.is_empty());
-        let gpus = if has_gpus { self.probes.gpu_loads().await } else { BTreeMap::new() };
+        let gpus = self.probes.gpu_loads(self.gpu_periods_ms(due)).await;
         let now_ms = self.now_ms();
         let loads: BTreeMap<_, _> =
             join_all(due.iter().map(|attempt| self.task_loads(attempt))).await.into_iter().collect();

@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use muster_channel::{CredentialError, Credentials, Platform, ResumeKey, seal};
-use muster_model::agent::{Agent, AttemptRow};
+use muster_model::agent::{Agent, AgentOptions, AttemptRow};
 use muster_proto::durable::{KnownAttempt, RegisterNode};
 use muster_proto::wire::{Claim, Hello, Registered, from_node};
 use prost::Message;
@@ -15,7 +16,7 @@ use tracing::warn;
 
 use super::config_changes::change_config;
 use super::config_copy::ConfigCopy;
-use crate::settings::{ConfigVersion, Settings};
+use crate::settings::{ConfigFollower, ConfigVersion, Settings};
 use crate::supervisors::Steps;
 
 /// How long the session waits for a new version to be in force. No heartbeat leaves during that time.
@@ -71,13 +72,7 @@ impl Introduction {
     pub(super) async fn take_config(&self, registered: &mut Registered) {
         if let (Some(follower), Some(newer)) = (self.settings.config_follower.clone(), ConfigVersion::of(registered)) {
             let version = newer.number;
-            let agent = self.agent.clone();
-            let changed = change_config(follower.source(), move || follower.apply(&newer));
-            let applying = muster_channel::spawn(async move {
-                if let Some(options) = changed.await {
-                    agent.lock().expect("no holder of this lock panics").set_options(options);
-                }
-            });
+            let applying = muster_channel::spawn(self.change_config(follower.source(), move || follower.apply(&newer)));
             if tokio::time::timeout(CONFIG_WAIT_MAX, applying).await.is_err() {
                 warn!(
                     "version {version} waits for a file or the name service: jobs start with the previous one meanwhile"
@@ -85,6 +80,24 @@ impl Introduction {
             }
         }
         self.config_copy.update(registered, |work| self.steps.use_spool(work));
+    }
+
+    /// Puts the local parts of this host's own files in force.
+    pub(super) fn read_own_files_again(&self, follower: Arc<dyn ConfigFollower>) -> BoxFuture<'static, ()> {
+        self.change_config(follower.source(), move || follower.read_again())
+    }
+
+    fn change_config(
+        &self,
+        source: String,
+        change: impl FnOnce() -> Option<AgentOptions> + Clone + Send + 'static,
+    ) -> BoxFuture<'static, ()> {
+        let agent = self.agent.clone();
+        Box::pin(async move {
+            if let Some(options) = change_config(source, change).await {
+                agent.lock().expect("no holder of this lock panics").set_options(options);
+            }
+        })
     }
 
     async fn content(&self) -> Hello {

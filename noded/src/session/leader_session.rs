@@ -6,6 +6,7 @@ use futures::future::OptionFuture;
 use muster_channel::Route;
 use muster_channel::outside::Lane;
 use muster_dialect::timing::{HEARTBEAT_MS_MAX, SILENT_BEATS_MAX};
+use muster_proto::durable::Hardware;
 use muster_proto::wire::{
     FencingToken, FromNode, Knock, Knocked, NewConfig, Registered, SessionRedirect, Summons, ToNode, from_node, to_node,
 };
@@ -153,7 +154,7 @@ impl LeaderSession {
         let is_successor = |token: &FencingToken| token.generation == own.generation && token.term > own.term;
         let end = tokio::select! {
             biased;
-            end = self.exchange(session.up, session.down, outgoing, routing, &session.registered) => end,
+            end = self.exchange(session.up, session.down, outgoing, routing, &session.registered, hardware.clone()) => end,
             end = routing.watch_session(&route, heartbeat) => end,
             leader = self.summoned(summons, |token, _| is_successor(token)) => SessionEnd::Summoned(leader),
             // Only a registration tells the cluster of new hardware.
@@ -173,6 +174,7 @@ impl LeaderSession {
         mut outgoing: mpsc::Receiver<FromNode>,
         routing: &Routing,
         registered: &Registered,
+        hardware: Option<watch::Receiver<Hardware>>,
     ) -> SessionEnd {
         let silence = Duration::from_millis(registered.heartbeat_ms.into()) * SILENT_BEATS_MAX;
         self.to_leader.send_replace(Some(up.downgrade()));
@@ -187,7 +189,7 @@ impl LeaderSession {
                     if matches!(message.body, Some(to_node::Body::HeartbeatAck(_))) {
                         routing.on_heartbeat_answered();
                     }
-                    let Some(message) = self.answer_itself(message, registered, &up).await else { continue };
+                    let Some(message) = self.answer_itself(message, registered, &up, hardware.as_ref()).await else { continue };
                     if self.events.send(SessionEvent::Message(Box::new(message))).await.is_err() {
                         return SessionEnd::AgentGone;
                     }
@@ -212,16 +214,23 @@ impl LeaderSession {
         message: ToNode,
         registered: &Registered,
         up: &mpsc::Sender<FromNode>,
+        hardware: Option<&watch::Receiver<Hardware>>,
     ) -> Option<ToNode> {
         match message.body {
             Some(to_node::Body::NewConfig(NewConfig { version, files })) => {
                 let mut newer = Registered { config_version: version, config: files, ..registered.clone() };
                 self.introduction.take_config(&mut newer).await;
             }
-            Some(to_node::Body::AskHostConfig(_)) => {
+            Some(to_node::Body::AskHostConfig(question)) => {
                 let (follower, up) = (self.introduction.settings.config_follower.clone()?, up.downgrade());
+                let reading = question.reads_again.then(|| self.introduction.read_own_files_again(follower.clone()));
+                let hardware = hardware?.clone();
                 // The files may be on a file system that hangs. Without an answer, the leader says that this node is silent.
                 muster_channel::spawn(async move {
+                    // With other hardware, this session is about to end. The leader asks again after the registration.
+                    if OptionFuture::from(reading).await.is_some() && hardware.has_changed().ok()? {
+                        return None;
+                    }
                     let described = OWN_FILES.call(follower.source(), DESCRIBE_MAX, move || follower.describe()).await;
                     let answer = FromNode { body: Some(from_node::Body::HostConfig(described.ok()?)) };
                     up.upgrade()?.try_send(answer).ok()

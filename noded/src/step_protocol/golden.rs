@@ -23,6 +23,8 @@ fn launch() -> Launch {
         spool: "/s".into(),
         slurm_conf: "/c".into(),
         gres: vec![Default::default()],
+        gpu_order: vec!["/dev/nvidia0".into()],
+        counts_gpus: true,
         task_prolog: "/p".into(),
         task_epilog: "/e".into(),
         attach_wait_ms: 11,

@@ -41,9 +41,15 @@ pub struct Launch {
     /// `SLURM_CONF` for tasks.
     #[prost(string, tag = "8")]
     pub slurm_conf: String,
-    /// All devices of the node.
+    /// All devices of the node, also the removed ones. A name may occur twice.
     #[prost(message, repeated, tag = "240")]
     pub gres: Vec<GresFound>,
+    /// The device files of the host's GPUs, as the vendor's runtime counts them. Empty: not known.
+    #[prost(string, repeated, tag = "15600")]
+    pub gpu_order: Vec<String>,
+    /// Whether jobs have to request the GPUs of this node.
+    #[prost(bool, tag = "15601")]
+    pub counts_gpus: bool,
     /// `TaskProlog`.
     #[prost(string, tag = "9")]
     pub task_prolog: String,

@@ -134,7 +134,7 @@ pub(super) async fn start_tasks(state: &Rc<StepState>, context: &TaskContext<'_>
 fn make_cgroups(cgroups: &Cgroups, context: &TaskContext<'_>) -> io::Result<()> {
     cgroups.create(context.plan.tasks.len())?;
     for task in &context.plan.tasks {
-        let files = context.plan.gpus.denied_files(task.local, context.enclosure.cores(task));
+        let files = context.plan.gpus.denied_files(task.local, &|local| context.enclosure.cores(local));
         cgroups.deny_to_task(task.local, &files)?;
     }
     Ok(())

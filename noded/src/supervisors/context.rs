@@ -6,7 +6,6 @@ use std::sync::{Arc, OnceLock, RwLock};
 use std::time::Duration;
 
 use muster_model::agent::{AttemptKey, Input, StepKey};
-use muster_proto::durable::GresFound;
 use tracing::{error, warn};
 
 use super::idle_guards::IdleGuards;
@@ -18,7 +17,7 @@ use super::thaw_checks::ThawChecks;
 use super::watchdog::{WatchdogProblem, WatchdogSettings};
 use crate::broadcast::Writers;
 use crate::containment::ConfinementRules;
-use crate::devices::GpuWatch;
+use crate::devices::{GpuWatch, NodeDevices};
 use crate::file_reading::Readers;
 use crate::hooks::Hooks;
 use crate::host::since_boot_ms;
@@ -38,7 +37,7 @@ pub struct StepSettings {
     /// `SLURM_CONF` for tasks.
     pub slurm_conf: String,
     /// The devices of this node.
-    pub gres: Vec<GresFound>,
+    pub devices: NodeDevices,
     /// The Xid errors that take the node out of service. `None`: its GPUs are not watched.
     pub fatal_xids: Option<Vec<u32>>,
     /// The node daemon's own program, which is the supervisor too.
@@ -120,7 +119,7 @@ impl Context {
 
     pub(super) async fn check_gpus(&self) {
         let settings = self.settings();
-        self.gpus.check(settings.gpus(), settings.fatal_xids.clone()).await;
+        self.gpus.check(settings.devices.present_gpus(), settings.fatal_xids.clone()).await;
     }
 
     /// `UnkillableStepTimeout`.
@@ -214,7 +213,9 @@ impl Context {
             node_name: settings.node_name.clone(),
             spool: self.spool.to_string_lossy().into_owned(),
             slurm_conf: settings.slurm_conf.clone(),
-            gres: settings.gres.clone(),
+            gres: settings.devices.all(),
+            gpu_order: settings.devices.runtime_order.clone(),
+            counts_gpus: settings.devices.counts_gpus,
             task_prolog: settings.hooks.task_prolog.clone().unwrap_or_default(),
             task_epilog: settings.hooks.task_epilog.clone().unwrap_or_default(),
             plugstack: settings.hooks.plugins.plugstack.path.clone(),

@@ -1,10 +1,8 @@
 //! What the daemon's tasks for devices need of the supervisors, which have the settings in force and know the running jobs.
 
-use muster_proto::durable::GresFound;
-
 use super::context::StepSettings;
 use super::registry::Supervisors;
-use crate::devices::{GpuWatch, NodeGpus};
+use crate::devices::{GpuWatch, NodeDevices, NodeGpus};
 use crate::host::TRIALS;
 
 impl Supervisors {
@@ -23,14 +21,20 @@ impl Supervisors {
     }
 
     /// Gives these devices to the steps that start from now on.
-    pub fn set_devices(&self, gres: Vec<GresFound>) {
-        self.reconfigure(StepSettings { gres, ..StepSettings::clone(&self.context.settings()) });
+    pub fn set_devices(&self, devices: NodeDevices) {
+        self.reconfigure(StepSettings { devices, ..StepSettings::clone(&self.context.settings()) });
     }
 
     /// The GPUs that steps can get now.
     #[must_use]
     pub fn gpus(&self) -> NodeGpus {
-        self.context.settings().gpus()
+        self.context.settings().devices.present_gpus()
+    }
+
+    /// The same with the removed GPUs, which running jobs may still have.
+    #[must_use]
+    pub fn all_gpus(&self) -> NodeGpus {
+        self.context.settings().devices.all_gpus()
     }
 
     /// Whether the load of GPUs is sampled while jobs run.
@@ -44,11 +48,5 @@ impl Supervisors {
     #[must_use]
     pub fn is_out_of_service(&self) -> bool {
         self.context.gpus.is_out_of_service()
-    }
-}
-
-impl StepSettings {
-    pub(super) fn gpus(&self) -> NodeGpus {
-        NodeGpus::new(&self.gres, self.confinement.denies_devices())
     }
 }

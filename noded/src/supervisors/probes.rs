@@ -13,7 +13,7 @@ use tracing::debug;
 
 use super::NewestWrite;
 use super::context::Context;
-use crate::devices::gpu_loads;
+use crate::devices::{gpu_loads, history_length};
 use crate::spool::step_socket;
 
 /// The name of the recordings in the spool.
@@ -43,10 +43,19 @@ impl Probes {
         Some(TaskLoad { cpu_ms: load.cpu_ms, resident_bytes: load.resident_bytes })
     }
 
-    /// By the index of the GPU.
-    pub(crate) async fn gpu_loads(&self) -> BTreeMap<u32, GpuLoad> {
+    /// The time between two samples of a job with GPUs, if the site's period is longer.
+    pub(crate) fn gpu_period(&self) -> Option<Duration> {
         let settings = self.context.settings();
-        if settings.measures_gpus { gpu_loads(settings.gpus()).await } else { BTreeMap::new() }
+        history_length(&settings.devices.all_gpus()).filter(|_| settings.measures_gpus)
+    }
+
+    /// See [`gpu_loads`].
+    pub(crate) async fn gpu_loads(&self, periods_ms: BTreeMap<u32, u64>) -> BTreeMap<u32, GpuLoad> {
+        let settings = self.context.settings();
+        if periods_ms.is_empty() || !settings.measures_gpus {
+            return BTreeMap::new();
+        }
+        gpu_loads(settings.devices.all_gpus(), periods_ms).await
     }
 
     /// What [`Self::store`] was given last. Empty: nothing.

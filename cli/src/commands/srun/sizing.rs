@@ -106,6 +106,7 @@ pub(super) fn apply(spec: &mut StepSpec, draft: &Draft, is_inside: bool) {
     let has_gpus = !spec.without_gres && !draft.client.interactive;
     if options.ntasks_per_gpu != 0 && has_gpus && spec.gpu_bind.is_empty() {
         spec.gpu_bind = format!("single:{}", options.ntasks_per_gpu);
+        spec.isolates_gpus = !draft.allows_task_sharing();
     }
     let mut sizing = StepSizing {
         threads_per_core: request.threads_per_core,

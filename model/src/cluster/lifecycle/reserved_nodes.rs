@@ -6,6 +6,7 @@ use std::sync::Arc;
 use muster_dialect::errno::{self, SlurmError};
 use muster_proto::durable::{NodeAllocation, ReservationFlag as Flag, ReservationRow, ReservedNode};
 
+use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::is_ending;
 use crate::cluster::tables::node::Node;
@@ -115,11 +116,13 @@ impl Cluster {
     /// What the jobs have on a node that would run into the reservation.
     fn in_the_way<'a>(&'a self, row: &'a ReservationRow, node: &'a Node) -> impl Iterator<Item = &'a NodeAllocation> {
         let start_ms = window(row, self.now_ms()).start.max(self.now_ms());
+        // Commands print the end of a job in whole seconds.
+        let unit_ms = if self.has(Feature::ReservationAtEndOfJob) { 1_000 } else { 1 };
         let stays = move |sluid: u64| {
             let Some(job) = self.jobs.get(sluid) else { return false };
             let ends = job.live_attempt().is_some_and(is_ending);
             let is_own = job.own_reservation() == Some(&row.name);
-            !ends && !is_own && job.expected_end_ms().is_none_or(|end_ms| end_ms > start_ms)
+            !ends && !is_own && job.expected_end_ms().is_none_or(|end_ms| end_ms / unit_ms > start_ms / unit_ms)
         };
         let counts = !has_flag(row, Flag::IgnoreJobs);
         node.allocations.iter().filter(move |(sluid, _)| counts && stays(**sluid)).map(|(_, allocation)| allocation)

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use crate::cluster::feature::Feature;
 use crate::cluster::tables::cluster::Cluster;
-use crate::config::{NodeLine, NodeNames};
+use crate::config::{DeviceChoice, NodeLine, NodeNames};
 
 impl Cluster {
     /// The indexes of the nodes in an operator's list, or of `ALL` that are configured.
@@ -34,6 +34,10 @@ impl Cluster {
         let takes_first = self.config().is_some_and(|it| it.conf.has_word(&SPEC_CORES_FIRST));
         line.name_spec_cores(conf, takes_first);
         line.type_shards();
+        if self.has(Feature::ChoiceOfDevices) {
+            let spreads_shares = self.config().is_some_and(|it| it.conf.has_select_word("LL_SHARED_GRES"));
+            line.device_choice = DeviceChoice { is_ranked: true, spreads_shares };
+        }
         line
     }
 

@@ -95,7 +95,7 @@ pub(crate) fn spawn_after(
         let _ = enter_directory(context);
         let mut env = context.plugins.environment(context.plan);
         environment::of_task(&mut env, task.local, task.global, std::process::id());
-        context.plan.gpus.bind(&mut env, task.local, context.enclosure.cores(task));
+        context.plan.gpus.bind(&mut env, task.local, &|local| context.enclosure.cores(local));
         work(&env)
     })
 }
@@ -209,7 +209,7 @@ fn run(context: &TaskContext<'_>, task: &TaskPlan, argv: &[String], of_login: Op
         login::fill(&mut env, of_login);
     }
     environment::of_task(&mut env, task.local, task.global, std::process::id());
-    let gpus = plan.gpus.bind(&mut env, task.local, context.enclosure.cores(task));
+    let gpus = plan.gpus.bind(&mut env, task.local, &|local| context.enclosure.cores(local));
     gpus.verbose.iter().for_each(|line| notice::print(line));
     if gpus.is_outside {
         notice::print(&format!(

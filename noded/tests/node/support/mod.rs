@@ -306,7 +306,7 @@ impl Place {
             fatal_xids: None,
             measures_gpus: false,
             enables_nss: false,
-            gres: Vec::new(),
+            devices: Default::default(),
             node_name: "n1".into(),
             slurm_conf: "/etc/slurm/slurm.conf".into(),
             program: env!("CARGO_BIN_EXE_muster-noded").into(),

@@ -48,7 +48,8 @@ async fn jobs_reaching_into(reach: &Reach, name: &str) -> Result<Vec<Holder>, Re
     let list = reach.client.jobs(ListJobs { only_unfinished: true, ..ListJobs::default() }).await?;
     let others = Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter().filter(|job| job.reservations() != name);
     let mut jobs = holders(others, &by_index);
-    jobs.retain(|job| job.end_ms.is_none_or(|end_ms| end_ms > row.start_ms));
+    // Commands print the end of a job in whole seconds.
+    jobs.retain(|job| job.end_ms.is_none_or(|end_ms| end_ms / 1_000 > row.start_ms / 1_000));
     jobs.reverse();
     Ok(jobs)
 }

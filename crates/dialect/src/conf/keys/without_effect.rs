@@ -64,7 +64,6 @@ pub(in crate::conf) const ROWS: &[(&str, Consequence)] = &[
     ("SchedulerParameters=bf_busy_nodes", Differs("planned starts do not prefer busy nodes")),
     ("SchedulerParameters=bf_min_age_reserve", Differs("a job gets a planned start however young it is")),
     ("SchedulerParameters=bf_topopt_enable", Differs("backfill compares no alternative placements")),
-    ("SelectTypeParameters=LL_SHARED_GRES", Differs("shards come from the fullest GPU that has enough, not from the emptiest")),
     ("SelectTypeParameters=MULTIPLE_SHARING_GRES_PJ,ONE_TASK_PER_SHARING_GRES", Differs("a job has parts of one GPU on a node, which all its tasks share")),
     ("SwitchType=cray_aries,hpe_slingshot", Differs("steps get no network id, so MPI between nodes fails where the fabric needs one")),
 ];

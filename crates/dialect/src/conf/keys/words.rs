@@ -135,6 +135,7 @@ pub(super) const SELECT_IN_USE: &[&str] = &[
     "CR_SOCKET",
     "CR_SOCKET_MEMORY",
     "ENFORCE_BINDING_GRES",
+    "LL_SHARED_GRES",
 ];
 
 /// PreemptMode, of the cluster and of a partition

@@ -80,8 +80,13 @@ impl Config {
 
     /// `SelectTypeParameters=ENFORCE_BINDING_GRES`
     pub fn enforces_gres_binding(&self) -> bool {
+        self.has_select_word("ENFORCE_BINDING_GRES")
+    }
+
+    /// Whether `SelectTypeParameters` has this word, which is in upper case.
+    pub fn has_select_word(&self, wanted: &str) -> bool {
         let Some(Value::List(words)) = self.setting("SelectTypeParameters") else { return false };
-        words.iter().any(|word| word == "ENFORCE_BINDING_GRES")
+        words.iter().any(|word| word == wanted)
     }
 
     /// The number of IMEX channels. `None`: jobs get none.

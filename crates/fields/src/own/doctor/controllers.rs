@@ -23,11 +23,10 @@ const CLOCK_WARN_S: u64 = 5;
 /// munge refuses credentials at 300 s.
 const CLOCK_FAIL_S: u64 = 60;
 /// No job and no record need depend on these, so their troubles are only warnings.
-const MINOR_SUBJECTS: [&str; 9] = [
+const MINOR_SUBJECTS: [&str; 8] = [
     DAILY_SNAPSHOTS_SUBJECT,
     CHANGED_FILES_SUBJECT,
     CHANGED_FILTER_SUBJECT,
-    "GPU order",
     "MailProg",
     "Slurm's commands",
     "SlurmctldPidFile",

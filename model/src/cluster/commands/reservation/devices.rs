@@ -111,7 +111,9 @@ impl Cluster {
         let is_wanted = |kind: &GresKind| {
             kind.name == wanted.name && (wanted.r#type.is_empty() || kind.kind == wanted.r#type) && !total.shares_gpus()
         };
-        let kinds = || total.gres.iter().filter(|(kind, _)| is_wanted(kind));
+        let mut ranked = Vec::from_iter(total.gres.iter().filter(|(kind, _)| is_wanted(kind)));
+        ranked.sort_by_key(|(_, pool)| pool.rank);
+        let kinds = || ranked.iter().copied();
         let devices = u32::try_from(kinds().map(|(_, pool)| pool.count).sum::<u64>()).unwrap_or(u32::MAX);
         Offer {
             node: node.index(),

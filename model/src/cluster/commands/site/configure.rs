@@ -104,8 +104,9 @@ impl Cluster {
             return Outcome::Halt(format!("feature level {level} is newer than this version"));
         }
         self.meta.feature_level = level;
+        self.give_nodes_their_lines();
+        self.forget_inventory();
         if self.feature_helpers().is_some() {
-            self.forget_inventory();
             self.follow_feature_helpers(false);
         }
         Outcome::Done(Answer { version: u64::from(level), ..done() })

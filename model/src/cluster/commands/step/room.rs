@@ -48,7 +48,7 @@ pub(super) struct Room<'a> {
 impl<'a> Room<'a> {
     /// `claims`: what other steps use.
     pub(super) fn of(allocation: &'a NodeAllocation, claims: &[NodeAllocation], total: &'a NodeTotal) -> Self {
-        let all = NodeFree::within(allocation);
+        let all = NodeFree::within(allocation).ranked_as(total);
         let mut free = all.clone();
         claims.iter().for_each(|claim| free.take(claim));
         Self { allocation, total, all, free }
@@ -164,7 +164,8 @@ impl<'a> Room<'a> {
         let of_tasks = tasks.saturating_mul(spec.cpus_per_task).div_ceil(threads).max(apart).min(self.free.cores.len());
         let order = if want.block_cores { Order::Block } else { Order::Cyclic(of_task) };
         let near = gres::near_cores(gres, self.total.wiring.as_deref().filter(|_| binding != GresBinding::Disabled));
-        let choice = CoreChoice { free: &self.free.cores, per_socket: self.total.cores_per_socket, order };
+        let choice =
+            CoreChoice { free: &self.free.cores, per_socket: self.total.cores_per_socket, order, per_device: 1 };
         choice.take(of_tasks.max(least_cpus.div_ceil(threads)), &near, binding == GresBinding::Enforced)
     }
 

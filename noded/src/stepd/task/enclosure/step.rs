@@ -76,8 +76,8 @@ impl<'a> Enclosure<'a> {
     }
 
     /// The cores that a task is bound to; `None`: tasks are not bound.
-    pub(crate) fn cores(&self, task: &TaskPlan) -> Option<BitSet> {
-        self.binding.as_ref().map(|binding| binding.cpus.of_task(task.local).iter().map(|it| it.core).collect())
+    pub(crate) fn cores(&self, local: usize) -> Option<BitSet> {
+        self.binding.as_ref().map(|binding| binding.cpus.of_task(local).iter().map(|it| it.core).collect())
     }
 
     /// Binds this process, and sets the variables that say how. The error is a line for the user.
