@@ -110,6 +110,9 @@ part_clients() {
   scenarios/clients/install && scenarios/run --jobs "$(nproc)" scenarios/clients
 }
 
+# gpu: on this host's NVIDIA GPU, with PyTorch. It runs only if it is named, and provokes Xid errors only with MUSTER_GPU_XID=yes
+part_gpu() { scenarios/run --jobs 1 scenarios/gpu; }
+
 # endurance: two storms of ten minutes with new seeds. It runs only if it is named
 part_endurance() {
   local first=${MUSTER_FIRST_SEED:-$SRANDOM} seed failed=0
