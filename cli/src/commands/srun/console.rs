@@ -54,7 +54,8 @@ pub(super) struct Console {
     ended_for_bad_exit: bool,
     /// The user has given the step up, so the ends of its tasks are no errors.
     is_cancelled: bool,
-    launch_failed: bool,
+    /// The wait status of the first node that could not start its tasks.
+    failed_launch: Option<u32>,
     first_exit: Option<Instant>,
     tell_at: Option<Instant>,
     give_up_at: Option<Instant>,
@@ -97,7 +98,7 @@ impl Console {
             aborted: false,
             ended_for_bad_exit: false,
             is_cancelled: false,
-            launch_failed: false,
+            failed_launch: None,
             first_exit: None,
             tell_at: None,
             give_up_at: None,
@@ -281,8 +282,9 @@ impl Console {
 
     fn on_over(&mut self, position: usize, over: &StepExit) {
         let node = self.places[position].1.node.clone();
-        if !over.error.is_empty() && !self.launch_failed {
-            self.launch_failed = true;
+        let wait_status = if over.error.is_empty() { over.wait_status } else { over.wait_status.max(1 << 8) };
+        if !over.error.is_empty() && self.failed_launch.is_none() {
+            self.failed_launch = Some(wait_status);
             let (details, why) = over.error.rsplit_once('\n').unwrap_or(("", &over.error));
             details.lines().for_each(|line| self.reporter.error(line));
             self.reporter.error(&format!("Task launch for StepId={} failed on node {node}: {why}", self.name()));
@@ -291,7 +293,6 @@ impl Console {
             self.aborted = true;
             self.end_parts(EndSignal::AtOnce);
         }
-        let wait_status = if over.error.is_empty() { over.wait_status } else { over.wait_status.max(1 << 8) };
         self.tasks.on_node_over(&node, wait_status);
         self.over[position] = true;
     }
@@ -436,7 +437,8 @@ impl Console {
         if self.tasks.some_were_killed() && !self.aborted {
             self.reporter.info(&format!("Force Terminated StepId={}", self.name()));
         }
-        let wait_status = self.tasks.wait_status();
+        // After a failed launch, it is chance how far the other nodes were when srun ended the step.
+        let wait_status = self.failed_launch.unwrap_or_else(|| self.tasks.wait_status());
         let code = exit_code(wait_status);
         if self.left && code == 0 { (failed(), 1 << 8) } else { (code, wait_status) }
     }
