@@ -7,13 +7,14 @@
 unset SCENARIO_KILL_LEADER
 start_site plain SlurmdTimeout=12
 
-# set_key FOLDER LETTER: starts the munged of this folder again, with a key of this letter.
+# set_key FOLDER LETTER [SECONDS]: starts the munged of this folder again, after a pause, with a key of this letter.
 set_key() {
   local DIR=$1
   if [ -e "$DIR/run/munged.pid" ]; then
     kill "$(cat "$DIR/run/munged.pid")"
     until_true 60 "the end of munged" is_gone munged || exit 1
   fi
+  sleep "${3:-0}"
   printf "$2%.0s" {1..64} | install -m 600 /dev/stdin "$DIR/etc/munge.key"
   start_munged || exit 1
 }
@@ -55,7 +56,8 @@ await 10 "$drain" sinfo -hn n1 -o '%T %H %E'
 
 advised 'FAILED munge n1' \
   'run munged with the same munge.key on all hosts (with auth/slurm: copy slurm.key), and set their clocks'
-set_key "$DIR/n1" b
+# The srun that waits asks again while munged is away.
+set_key "$DIR/n1" b 8
 await_state "$JOB" COMPLETED 30
 await 20 idle sinfo -h -o %T
 await_cure

@@ -218,7 +218,14 @@ impl Client {
                 Some(route) => tokio::select! {
                     biased;
                     outcome = self.try_once(&route, &question) => {
-                        let outcome = outcome?;
+                        let outcome = match (outcome, &self.on_refused_credential) {
+                            // A change of the key restarts munged, so a caller that already waits goes on waiting.
+                            (Err(CallError::Credential(error)), Some(listener)) if turn > 0 => {
+                                self.pause_for_credentials(listener, &error.to_string()).await;
+                                continue;
+                            }
+                            (outcome, _) => outcome?,
+                        };
                         if route.relay.is_none() {
                             transport.on_direct_outcome(&route.address, &outcome);
                         }
@@ -262,8 +269,7 @@ impl Client {
             match outcome.or_redirect(|| !question.may_be_done() && self.is_hopeless(started))? {
                 Outcome::Answer(reply::Body::Failure(failure), _) => match &self.on_refused_credential {
                     Some(listener) if matches!(failure.error, CREDENTIAL_INVALID | CREDENTIAL_EXPIRED) => {
-                        listener(&failure.message);
-                        transport.hold_off(&Failure { retry_after_ms: REFUSED_CREDENTIAL_PAUSE_MS, ..failure }).await;
+                        self.pause_for_credentials(listener, &failure.message).await;
                     }
                     _ => return Err(CallError::Refused(failure)),
                 },
@@ -303,6 +309,11 @@ impl Client {
             transport.back_off(&mut pause, turn, started).await;
         }
         unreachable!("the loop ends by returning")
+    }
+
+    async fn pause_for_credentials(&self, listener: &RefusalListener, why: &str) {
+        listener(why);
+        self.transport.hold_off(&Failure { retry_after_ms: REFUSED_CREDENTIAL_PAUSE_MS, ..Failure::default() }).await;
     }
 
     /// Whether no other controller will replace a leader that cannot check credentials.
