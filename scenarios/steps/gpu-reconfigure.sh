@@ -21,6 +21,7 @@ first=$(squeue -h -o %i)
 set_gpus 2 '[1-2]'
 expect 'gpu1 gpu2' "$(opens --gres=gpu:2)" "a new job"
 expect gpu0 "$(opens --jobid "$first")" "a step of the running job"
+await 15 'gpu:0(IDX:N/A)' sinfo -h -O GresUsed:
 restart_node n1
 expect 'gpu1 gpu2 / gpu0' "$(opens --gres=gpu:2) / $(opens --jobid "$first")" "both after a restart"
 expect 'Index=1 Index=2' "$(muster-noded -G -N n1 | grep -o 'Index=[0-9]*' | xargs)" "the indexes of muster-noded -G"

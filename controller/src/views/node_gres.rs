@@ -28,13 +28,16 @@ fn sockets(node: &Node, gres: &NodeGres) -> Option<BitSet> {
 /// `gpu:a100:1(IDX:0)`. In the order of `Gres`. What is only counted has no indices.
 pub(super) fn used(node: &Node) -> String {
     let item = |(of, pool): (&GresKind, &GresFree)| {
-        let (mut count, mut indices) = (0, BitSet::default());
-        for gres in node.allocations.values().flat_map(|it| &it.gres).filter(|gres| gres_kind(gres) == *of) {
-            count += gres.count;
-            indices.add(&BitSet::from_bytes(&gres.indices));
+        let all = node.allocations.values().flat_map(|it| &it.gres);
+        let held = all.clone().filter(|gres| gres_kind(gres) == *of);
+        let (mut count, mut indices) = (held.clone().map(|gres| gres.count).sum(), BitSet::default());
+        if pool.numbered {
+            // A device may have been removed since its job started, or have got another type.
+            let of_name = all.filter(|gres| gres.name == of.name).map(|gres| BitSet::from_bytes(&gres.indices));
+            of_name.for_each(|held| indices.add(&held.iter().filter(|index| pool.indices.contains(*index)).collect()));
+            count = u64::from(indices.len());
         }
         if let Some(shares) = &pool.shares {
-            let held = node.allocations.values().flat_map(|it| &it.gres).filter(|gres| gres_kind(gres) == *of);
             let parts = parts_of_gpus(&shares.free, held);
             return format!("{}:{count}({parts})", [&of.name[..], &of.kind].join(":").trim_end_matches(':'));
         }
