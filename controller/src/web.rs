@@ -19,7 +19,7 @@ const INDEX: &str = "/index.html";
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'; \
     form-action 'none'; frame-ancestors 'none'; connect-src 'self'";
 const NOT_BUILT: &str = "This controller was built without the web page. Its REST API works.\n\
-    To get the page, run deploy/web in the source tree and build the controller again, or install a released package.\n";
+    To get the page, install Node.js 26 with npm and repeat `cargo install`, or run deploy/web before a build.\n";
 
 /// `None`: the request is not for a file of the page.
 pub(crate) fn file(controller: &ControllerContext, request: &Parts, compresses: bool) -> Option<Response> {
