@@ -33,7 +33,9 @@ follow_advice -N4 -n16
 
 submit alice -p short -t 60
 expect_part 'its time limit is above that of the partition (it allows 00:10:00).' "$(why)"
+expect_match '.*TimeLimit=10' "$(why | grep TimeLimit=)"
 cancel "$JOB"
+follow_advice -p short -N2 -t 5
 
 # A reservation of another user begins soon.
 add_reservation course Users=bob Nodes='n[2-4]' StartTime=now+40minutes Duration=60
@@ -70,6 +72,16 @@ for _ in 1 2; do
   cancel "$JOB"
 done
 must scontrol update NodeName='n[2-4]' State=RESUME
+
+# A script's srun works with the fewer GPUs of the advice.
+submit bob -N4 --gpus-per-node=1 -t 60
+await_state "$JOB" RUNNING
+submit alice -n2 --gpus-per-task=2 -t 10 -o "$WORK/fewer.out" --wrap 'srun printenv SLURM_GPUS_PER_TASK'
+await 15 '*1 GPU per task*' why
+must as alice sh -c "$(why | grep -om1 'scontrol update .*TresPerTask=.*')"
+await_state "$JOB" COMPLETED
+expect '1 1' "$(xargs <fewer.out)"
+cancel_all
 
 # The use of the account is that of another user.
 manage modify account physics set GrpTRES=cpu=2

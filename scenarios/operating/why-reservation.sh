@@ -3,7 +3,7 @@
 # docs/using/waiting.md
 . "$(dirname "$0")/../lib/scenario.sh"
 start_site plain
-causes() { as alice muster why "$JOB" | grep -i 'reservation \|resources' | one_line; }
+causes() { as alice muster why "$JOB" | grep -i 'reservation \|needs' | one_line; }
 times() { echo "from $(shown reservation "$1" StartTime) until $(shown reservation "$1" EndTime)"; }
 
 add_reservation firmware Flags=MAINT Users=root Nodes='n[1-3]' StartTime=now Duration=120
@@ -24,7 +24,7 @@ expect "Its reservation course begins at $(shown reservation course StartTime)."
 submit bob -t 10 --exclusive
 await_state "$JOB" RUNNING
 submit alice -t 10
-expect "$firmware / The resources that it needs are in use, or kept for jobs before it." "$(causes)"
+expect "$firmware / It needs 1 CPU, and none is free. Another 12 are kept for jobs before it, or reserved." "$(causes)"
 
 # Only a maintenance delays this job, although another node is in use. The advice is the longest limit that fits.
 cancel "$JOB"

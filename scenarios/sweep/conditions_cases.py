@@ -129,6 +129,7 @@ ROUTES = {
     "POST muster/fence/{node_name}": ("", "", ""),
     "DELETE muster/fence/{node_name}": ("", "", ""),
     "POST muster/nodes/reboot": ('{"nodes": "%", "asap": true}', "", ""),
+    "DELETE muster/reservation": ('{"name": "%"}', "", ""),
 }
 ROUTES_WITHOUT_SELECTION = ["POST slurm/job/submit", "POST slurm/job/allocate", "POST slurm/new/node/", "POST util/hostlist",
                             "POST util/hostnames", "POST muster/config/check", "POST muster/draft/check", "POST muster/draft/submit"]

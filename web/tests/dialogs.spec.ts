@@ -11,10 +11,10 @@ test("the dashboard has failed jobs that have left the queue", async ({ page }) 
   await logIn(page, "alice");
   await expect(card(page, "My newest jobs").getByRole("row")).toHaveText([/Name/, /Failed/, /Failed/, /older/]);
   await picture(page, "ended");
-  await page.getByRole("link", { name: "2 jobs of yours in the last 24 hours" }).click();
+  await page.getByRole("link", { name: "2 runs of yours in the last 24 hours" }).click();
   await expect(page.getByText("2 rows")).toBeVisible();
   await logIn(page, "carol");
-  await page.getByRole("link", { name: "3 jobs in the last hour" }).click();
+  await page.getByRole("link", { name: "3 runs in the last hour" }).click();
   await expect(row(page, "broken")).toHaveCount(3);
   await visit(page, "nodes/n1");
   await page.getByRole("link", { name: "Earlier jobs" }).click();
@@ -38,6 +38,29 @@ test("all jobs of a filter are cancelled, and none that has come or started sinc
   await dialog.getByRole("button", { name: "Cancel" }).click();
   await expect(dialog).toHaveCount(0);
   expect(sh("squeue -h -o %j | sort | xargs")).toBe("other sweep-late sweep-of-bob sweep-started");
+  sh("cancel_all");
+});
+
+test("a selection cancels a heterogeneous job as the dialog says, and one task of an array alone", async ({ page }) => {
+  const het = (options: string) =>
+    sh(`as alice sbatch --parsable -o /dev/null ${options} : -J rest --wrap 'sleep 999'`);
+  const [running, held, array] = [het("-J lead"), het("-H -J lead"), sh("batch alice -H -a 1-3")];
+  await eventually("squeue -h -t R | wc -l").toBe("2");
+  const dialog = page.getByRole("dialog");
+  await logIn(page, "alice");
+  for (const [search, verb, text] of [
+    ["lead", "Cancel 2 jobs", `with all their components: ${running}, ${held}`],
+    [`${array}_2`, "Cancel 1 job", `${array}_2`],
+  ]) {
+    await visit(page, `jobs?search=${search}`);
+    await expect(page.getByRole("searchbox", { name: "Name or id" })).toHaveValue(search);
+    await button(page, "Select all").click();
+    await button(page, verb).click();
+    await expect(dialog).toContainText(text);
+    await dialog.getByRole("button", { name: "Cancel" }).click();
+    await expect(dialog).toHaveCount(0);
+  }
+  await eventually("squeue -h -o %i").toBe(`${array}_[1,3]`);
   sh("cancel_all");
 });
 

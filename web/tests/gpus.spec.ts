@@ -1,5 +1,5 @@
 import { expect, type Page } from "@playwright/test";
-import { button, card, logIn, picture, row, sh, test, visit } from "./site";
+import { card, logIn, picture, row, sh, test, visit } from "./site";
 
 const tile = (page: Page, title: string) => page.locator(".tile").filter({ hasText: title });
 /** The free GPUs and the bars of a partition. */
@@ -24,7 +24,7 @@ test("a mixed site counts GPUs where it has them, also those with shards and on 
   await expect(headers(page, "My newest jobs")).toContainText(["GPUs", "CPUs"]);
   await expect(card(page, "GPUs in use, by account")).toContainText("physics");
   await picture(page, "mixed-site");
-  await button(page, "CPUs").click();
+  await card(page, "GPUs in use, by account").getByRole("button", { name: "CPUs" }).click();
   await expect(card(page, "CPUs in use, by account")).toContainText("physics");
 
   await visit(page, "nodes?by=table");

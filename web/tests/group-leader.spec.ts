@@ -8,7 +8,7 @@ test("usage includes sub-accounts and equals sreport, and a member sees only the
   await expect(row(page, "bob")).toBeVisible();
   await picture(page, "usage");
   const [head, ...lines] = (await downloaded(page, "Export CSV")).trim().replaceAll('"', "").split("\r\n");
-  expect(head).toBe("Account,User,CPU hours, with sub-accounts,First day,Last day");
+  expect(head).toBe("Account,User,CPU hours, with sub-accounts,First day,Last day,Time zone of the days");
   const cells = lines.map((line) => line.split(","));
   const report = "sreport -t seconds -nP cluster AccountUtilizationByUser start=11:00 end=12:00 accounts=physics";
   expect(cells.map(([account, user, hours]) => `${account}|${user}|${Math.round(Number(hours) * 3600)}`)).toEqual(

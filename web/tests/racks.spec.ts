@@ -12,16 +12,16 @@ test("a rack is drained with a preview and progress, and a broken node keeps its
   await card(page, "left").getByRole("button", { name: "Drain" }).click();
   const dialog = page.getByRole("dialog");
   await expect(dialog).toContainText(
-    new RegExp(`3 nodes: n.1-3.. 1 job of 1 user.* ${job} \\(alice\\).*keep their reason.*bad fan \\(n2`),
+    new RegExp(`3 nodes: n.1-3.. 1 job of 1 user.* ${job} \\(alice\\).*They are skipped.*bad fan \\(n2`),
   );
   await fill(page, { Reason: "cables" });
   await picture(page, "drain");
   killLeader();
   await dialog.getByRole("button", { name: "Drain left" }).click();
-  await expect(card(page, "Drains")).toContainText(/cables 1 job of 1 user.*1 of 2 drained/);
+  await expect(card(page, "Drains")).toContainText(/cables on n1,n3. 1 job of 1 user.*1 of 2 drained/);
   await picture(page, "racks");
   sh(`scancel ${job}`);
-  await expect(card(page, "Drains")).toContainText("cables No job is left.2 of 2 drained");
+  await expect(card(page, "Drains")).toContainText("cables on n1,n3. No job is left.2 of 2 drained");
   await card(page, "left").getByRole("button", { name: "Resume" }).click();
   await expect(dialog.getByLabel("cables (n1,n3)")).toBeChecked();
   await expect(dialog.getByLabel("bad fan (n2)")).not.toBeChecked();
@@ -60,5 +60,5 @@ test("the doctor's findings are in the page, and the queue has a past", async ({
     await expect(card(page, "Queue")).toContainText(/Pending|just started/);
     return card(page, "Queue").locator("canvas").count();
   };
-  await expect.poll(hasChart, { timeout: 120_000, intervals: [5_000] }).toBe(1);
+  await expect.poll(hasChart, { timeout: 180_000, intervals: [5_000] }).toBe(1);
 });

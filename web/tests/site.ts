@@ -37,8 +37,8 @@ export async function picture(page: Page, name: string) {
   if (!process.env.SCREENSHOTS) return;
   const looks = [
     ["narrow", 390, "light"],
-    ["dark", 1440, "dark"],
-    ["wide", 1440, "light"],
+    ["dark", 1280, "dark"],
+    ["wide", 1280, "light"],
   ] as const;
   for (const [look, width, colorScheme] of looks) {
     await page.setViewportSize({ width, height: 900 });
@@ -82,4 +82,14 @@ export async function expectRefusal(page: Page, text: string) {
 export async function downloaded(page: Page, verb: string) {
   const [download] = await Promise.all([page.waitForEvent("download"), button(page, verb).click()]);
   return readFile(await download.path(), "utf8");
+}
+
+/** The rows of the view's CSV file, by the titles of their columns. */
+export async function exported(page: Page) {
+  const cells = (line: string) =>
+    [...line.matchAll(/(?:^|,)(?:"((?:[^"]|"")*)"|([^,]*))/g)].map(
+      ([, text, bare]) => bare ?? text.replaceAll('""', '"'),
+    );
+  const [titles, ...rows] = (await downloaded(page, "Export CSV")).trim().split("\r\n").map(cells);
+  return rows.map((values) => Object.fromEntries(values.map((value, at) => [titles[at], value])));
 }

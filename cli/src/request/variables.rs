@@ -1,6 +1,7 @@
 //! `SLURM_*` variables that follow from options, and so are known before anything is allocated. The node adds the rest.
 
 use muster_dialect::raw;
+use muster_dialect::variables::requested_gpus;
 use muster_fields::request::{gpu_count, tres_per_task};
 use muster_proto::durable::Request;
 
@@ -165,11 +166,9 @@ fn forget_cpus_per_task(variables: &mut Variables) {
     variables.remove("SLURM_TRES_PER_TASK");
 }
 
-/// Sets the variable to `a100:2` for `gres:gpu:a100:2`.
 fn name_gpus_of(name: &str, tres: &str, out: &mut Variables) {
-    let items: Vec<&str> = tres.split(',').filter_map(|item| item.strip_prefix("gres:gpu:")).collect();
-    if !items.is_empty() {
-        out.set(name, items.join(","));
+    if let Some(gpus) = requested_gpus(tres) {
+        out.set(name, gpus);
     }
 }
 

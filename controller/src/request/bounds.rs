@@ -91,7 +91,7 @@ fn normalize_list<T: Ord>(list: &mut Vec<T>) -> Result<(), Refusal> {
 }
 
 /// One target for each job, with all its tasks that the query names.
-fn normalize_targets(targets: &mut Vec<JobTarget>) -> Result<(), Refusal> {
+pub(crate) fn normalize_targets(targets: &mut Vec<JobTarget>) -> Result<(), Refusal> {
     check_count("jobs", targets.len(), NAMED_MAX)?;
     check_count("ranges of array tasks", targets.iter().map(|target| target.tasks.len()).sum(), RANGES_MAX)?;
     let (mut whole, mut in_part) = (BTreeSet::new(), BTreeMap::<u32, Vec<TaskRange>>::new());

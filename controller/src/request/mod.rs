@@ -11,7 +11,9 @@ mod refusal;
 mod stored_row;
 mod visibility;
 
-pub(crate) use bounds::{ENVIRONMENT_BYTES_MAX, MULTI_PROG_BYTES_MAX, PROGRAM_BYTES_MAX, is_continuation, normalize};
+pub(crate) use bounds::{
+    ENVIRONMENT_BYTES_MAX, MULTI_PROG_BYTES_MAX, PROGRAM_BYTES_MAX, is_continuation, normalize, normalize_targets,
+};
 pub(crate) use caller::{Caller, peer_of};
 pub(crate) use kind::Kind;
 pub(crate) use read_only::only_reads;

@@ -58,6 +58,6 @@ pub(super) async fn queried_gids(call: &RestCall) -> Result<Vec<u32>, Problem> {
 }
 
 fn names<'a>(call: &'a RestCall, key: &'a str) -> Result<Vec<&'a str>, Problem> {
-    let names = Some(Vec::from_iter(call.parameters(key))).filter(|names| names.len() <= NAMES_MAX);
+    let names = Some(Vec::from_iter(call.parameters(key).map(str::trim))).filter(|names| names.len() <= NAMES_MAX);
     names.ok_or_else(|| wrong(key, format!("Expected at most {NAMES_MAX} names")))
 }

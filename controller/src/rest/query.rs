@@ -1,4 +1,4 @@
-//! Numbers in the query of a request.
+//! Numbers and lists in the query of a request.
 
 use std::str::FromStr;
 
@@ -18,4 +18,14 @@ pub(super) fn parse<T: FromStr>(text: &str, key: &str) -> Result<T, Problem> {
 
 pub(super) fn wrong(key: &str, description: impl Into<String>) -> Problem {
     Problem::new(errno::ESLURM_DATA_CONV_FAILED, description, format!("#/{key}/"))
+}
+
+/// The items of a list as a user types it: with commas, and perhaps with blanks around them.
+pub(super) fn names(call: &RestCall, key: &str) -> Vec<String> {
+    call.parameters(key).map(str::trim).filter(|name| !name.is_empty()).map(str::to_owned).collect()
+}
+
+/// The same for accounts, whose names are in small letters.
+pub(super) fn account_names(call: &RestCall) -> Vec<String> {
+    names(call, "accounts").iter().map(|name| name.to_lowercase()).collect()
 }

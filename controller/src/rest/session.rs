@@ -32,6 +32,8 @@ struct Session {
     user: String,
     /// The user's home directory.
     home: String,
+    /// On a trial cluster: the folder of the commands, which a job needs on its PATH.
+    commands_dir: Option<String>,
     /// user, operator or administrator.
     role: &'static str,
     /// What the user may do with the things of others.
@@ -88,6 +90,7 @@ async fn read(call: &mut RestCall) -> Result<Answer, Problem> {
     Ok(Answer::own(&Session {
         user: call.user.clone(),
         home: user.map(|user| user.home).unwrap_or_default(),
+        commands_dir: super::muster::commands_dir(),
         role: may.role(),
         may,
         cluster: controller.cluster().to_owned(),

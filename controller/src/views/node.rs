@@ -14,7 +14,7 @@ use muster_model::sched::Limits;
 use muster_proto::durable::NodePhase;
 use muster_proto::wire::{ListNodes, NodeInfo, NodeList};
 
-use super::{context, node_gres, power, removed_nodes, reservation};
+use super::{context, node_gpus, node_gres, power, removed_nodes, reservation};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Refusal, Visibility};
 use crate::state::PART_RECORDS;
@@ -43,12 +43,19 @@ pub(crate) async fn nodes(
         member.local.read(|cluster| (cluster.inventory(), reservation::active(cluster, now_ms)));
     let blocked = member.local.read(|cluster| cluster.nodes.blocked(&inventory, 0..inventory.nodes.len() as u32));
     let slurm_move = member.local.read(|cluster| cluster.meta().slurm_move);
-    let row = move |node: Arc<Node>| NodeInfo {
-        is_in_slurm: node.is_in_slurm(slurm_move),
-        reason_user: users.get(&node.row.reason_uid).filter(|_| has_reason(&node)).cloned().unwrap_or_default(),
-        blocked: node.allocations.is_empty()
-            && inventory.position_of(node.index()).is_some_and(|at| blocked.contains(at)),
-        ..info(member, &inventory, &usage, &reserved, &node)
+    let with_gpus = request.with_gpus;
+    let row = move |node: Arc<Node>| {
+        let is_blocked = inventory.position_of(node.index()).is_some_and(|at| blocked.contains(at));
+        let mut info = NodeInfo {
+            is_in_slurm: node.is_in_slurm(slurm_move),
+            reason_user: users.get(&node.row.reason_uid).filter(|_| has_reason(&node)).cloned().unwrap_or_default(),
+            blocked: is_blocked && node.allocations.is_empty(),
+            ..info(member, &inventory, &usage, &reserved, &node)
+        };
+        if with_gpus && !node.total().gres.is_empty() {
+            info.gpus = member.local.read(|cluster| node_gpus::counts(cluster, &node, is_blocked, now_ms));
+        }
+        info
     };
     Ok((nodes.into_iter().map(row), list))
 }
@@ -189,6 +196,7 @@ fn info(
         reason_user: String::new(),
         blocked: false,
         is_in_slurm: false,
+        gpus: Vec::new(),
         topology: node.places().unwrap_or_default().to_owned(),
         planned: usage.planned.contains(node.name()),
         spec_mem_mib: line.spec_mem_mib,

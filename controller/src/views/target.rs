@@ -11,7 +11,7 @@ use crate::request::Visibility;
 /// Whether `target` means this record. A number means a job or a whole array; with tasks it means only their records.
 ///
 /// The target is normalized ([`crate::request::normalize`]): its tasks are in `tasks`.
-pub(super) fn means(target: &JobTarget, row: &JobRow) -> bool {
+pub(crate) fn means(target: &JobTarget, row: &JobRow) -> bool {
     if target.sluid != 0 {
         return target.sluid == row.sluid;
     }

@@ -9,7 +9,8 @@ use muster_fields::own::Mentions;
 use muster_model::cluster::{Cluster, Job, is_ending};
 use muster_model::policy::topology;
 use muster_model::sched::{Cause, Limits, NODES_DOWN, Why};
-use muster_proto::durable::{JobTarget, NodePhase, UpdateJob};
+use muster_proto::durable::{JobKind, JobTarget, NodePhase, UpdateJob};
+use muster_proto::wire::fewer_gpus::Per;
 use muster_proto::wire::{JobChange, JobWhy};
 use tokio::task::JoinSet;
 
@@ -19,6 +20,7 @@ use super::why_limit::limit_text;
 use super::why_own::{own_cause, partition_text};
 use super::why_privacy::Privacy;
 use super::why_reserved::reserved;
+use super::why_short;
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Caller, Refusal};
 
@@ -60,7 +62,7 @@ pub(crate) async fn why(
         of_cause.push(format!("A job that holds some of them may still run on a lost node{next}."));
         why.start_ms = None;
     }
-    member.local.read(|cluster| why.remedies.retain(|change| may_advise(cluster, change, &privacy)));
+    member.local.read(|cluster| why.remedies.retain(|change| may_advise(cluster, &job, change, &privacy)));
     Ok(JobWhy {
         causes: [of_cause, of_buffers, of_faults].concat(),
         mentions: mentions.0,
@@ -135,9 +137,17 @@ fn of_resources(
     // If less time would help, enough is free now.
     let needs_less_time = why.remedies.iter().any(|change| change.time_limit_minutes != 0);
     let is_busy = reserved.sentences.is_empty() || (reserved.are_nodes_in_use && !needs_less_time);
-    let general = is_busy.then(|| "The resources that it needs are in use, or kept for jobs before it.".to_owned());
     let mut sentences = reserved.sentences;
-    sentences.extend(named.or(general));
+    let short = why_short::sentences(&why.shortages, job.interned().class.partitions.len(), privacy);
+    match named {
+        Some(named) if why.reason == Reason::Licenses => sentences.extend([named].into_iter().chain(short)),
+        Some(named) => sentences.push(named),
+        None if !is_busy => {}
+        None if short.is_empty() => {
+            sentences.push("The resources that it needs are in use, or kept for jobs before it.".to_owned());
+        }
+        None => sentences.extend(short),
+    }
     sentences.extend(paused);
     sentences.extend(member.local.read(|cluster| of_topologies(cluster, job, privacy, mentions)));
     sentences
@@ -208,21 +218,28 @@ fn way_to_proof(privacy: &Privacy) -> &'static str {
     }
 }
 
-/// Another partition is named only if `sinfo` lists it.
-fn may_advise(cluster: &Cluster, change: &JobChange, privacy: &Privacy) -> bool {
+/// Another partition is named only if `sinfo` lists it. A waiting `srun` or `salloc` would still ask for its old GPUs in steps.
+fn may_advise(cluster: &Cluster, job: &Job, change: &JobChange, privacy: &Privacy) -> bool {
     let is_listed =
         || privacy.shows_partitions && cluster.partitions.get(&change.partition).is_some_and(|it| !it.hidden);
-    change.partition.is_empty() || is_listed()
+    (change.partition.is_empty() || is_listed()) && (change.gpus.is_none() || job.spec().kind() == JobKind::Batch)
 }
 
 /// The command sends what `muster_model::sched::update_of` has tried.
 fn remedy_text(change: &JobChange, id: &str) -> String {
-    let JobChange { time_limit_minutes: minutes, nodes, tasks, partition } = change;
+    let JobChange { time_limit_minutes: minutes, nodes, tasks, partition, gpus } = change;
+    let gpus = gpus.clone().unwrap_or_default();
+    let (each, key) = match gpus.per() {
+        Per::Job => ("", "TresPerJob"),
+        Per::Node => (" per node", "TresPerNode"),
+        Per::Task => (" per task", "TresPerTask"),
+    };
     let limit = TimeLimit::from_field(minutes.saturating_mul(60)).short();
     let all = [
         (*minutes != 0, format!("a time limit of {limit} or less"), format!("TimeLimit={minutes}")),
         (*nodes != 0, counted(*nodes, "node"), format!("NumNodes={nodes}")),
         (*tasks != 0, counted(*tasks, "task"), format!("NumTasks={tasks}")),
+        (gpus.count != 0, counted(gpus.count, "GPU") + each, format!("{key}={}", gpus.list)),
         (!partition.is_empty(), format!("partition {partition}"), format!("Partition={partition}")),
     ];
     let given = all.into_iter().filter(|(is_given, _, _)| *is_given);

@@ -226,7 +226,7 @@ impl Options {
             users: self.users.clone(),
             names: texts(&self.names),
             filter: RunFilter {
-                of_job: JobFilter { nodes: texts(&self.nodes), ..JobFilter::default() },
+                of_job: JobFilter { nodes: texts(&self.nodes).into_iter().collect(), ..JobFilter::default() },
                 states: self.states.iter().map(|word| RunState::parse(word).unwrap()).collect(),
                 ..RunFilter::default()
             },

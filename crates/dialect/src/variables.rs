@@ -241,6 +241,13 @@ pub const STEP_GPUS: &str = "SLURM_STEP_GPUS";
 /// The number of GPUs that the job or step has on the node.
 pub const GPUS_ON_NODE: &str = "SLURM_GPUS_ON_NODE";
 
+/// The value of `SLURM_GPUS` and its like: `a100:2` for `gres:gpu:a100:2`. `None`: the list has no count of GPUs.
+#[must_use]
+pub fn requested_gpus(tres: &str) -> Option<String> {
+    let items: Vec<&str> = tres.split(',').filter_map(|item| item.strip_prefix("gres:gpu:")).collect();
+    (!items.is_empty()).then(|| items.join(","))
+}
+
 /// For prolog and epilog: the job's GPUs on this node, by index: `0,2`. Sets no variable if there are none.
 #[must_use]
 pub fn gpus(indices: &str) -> Vec<Variable> {

@@ -49,6 +49,8 @@ features! {
     FenceProbes = 15, "Fence devices are asked for their state each day, and a fence operation keeps the error of its agents.";
     ChoiceOfDevices = 15, "The types of a GRES are taken in the order of `Gres=`, a device comes from the socket with the most free cores, and `LL_SHARED_GRES` spreads the parts of GPUs.";
     ReservationAtEndOfJob = 15, "A reservation can begin in the second in which a job's time limit ends.";
+    UpdatesOfGpus = 15, "`scontrol update` changes `TresPerJob` and `TresPerTask` of a waiting job. Its owner can only lower them.";
+    WholeNodeCounts = 15, "A reservation for more nodes than its partition has is refused.";
 }
 
 impl Feature {

@@ -23,7 +23,7 @@
 //! | `scopes` | the nodes that jobs of a partition or a reservation may get |
 //! | `contender`, `contest`, `candidates`, `preempt`, `share` | jobs that preempt others or share their cores |
 //! | `pending_reason`, `never`, `reserved_reason`, `refusals` | why a job waits |
-//! | `will_run`, `why` | for `--test-only` and `muster why` |
+//! | `will_run`, `why`, `shortage`, `remedies`, `smaller` | for `--test-only` and `muster why` |
 //!
 //! A plan is only a proposal: apply checks every placement again, against the newest state. Nothing here is needed by the
 //! next leader. The same state always gives the same plan: the scheduler uses only integers and ordered maps, and no
@@ -65,6 +65,8 @@ mod restart;
 mod scopes;
 mod shape;
 mod share;
+mod shortage;
+mod smaller;
 mod standing;
 mod start_now;
 mod timeline;
@@ -83,6 +85,7 @@ pub use never::NODES_DOWN;
 pub use plan_shares::ShareLimits;
 pub use pool::Shortfall;
 pub use remedies::{ClassAfter, update_of};
+pub use shortage::{Resource, Shortage};
 pub use standing::Standing;
 pub use why::{Cause, Why};
 pub use will_run::{Estimate, will_run};

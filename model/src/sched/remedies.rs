@@ -2,24 +2,31 @@
 //!
 //! Each one is tried as the update that its owner would send. So the advice cannot differ from what was tried.
 
+use std::cell::Cell;
 use std::sync::Arc;
 
 use muster_proto::durable::{JobField, JobSpec, UpdateJob};
 use muster_proto::wire::JobChange;
+use muster_proto::wire::fewer_gpus::Per;
 
+use crate::inventory::InventoryPartition;
 use crate::policy::partition;
 use crate::resources::JobClass;
 use crate::sched::demand::Demand;
 use crate::sched::limits::Limits;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::Scope;
+use crate::sched::smaller::largest_sizes;
 use crate::sched::standing::Standing;
 use crate::sched::start_now::Found;
+use crate::sched::why::Cause;
 
 /// Time limits that a plan is asked to confirm: the longest one that fits, and then each time half of that.
 const SHORTER_MAX: u32 = 16;
-/// Up to this length of the queue, a plan confirms each change. The plan needs a copy of the queue.
-const CONFIRMED_JOBS_MAX: usize = 20_000;
+/// Up to this length of the queue, further plans are made for an answer. Each needs a copy of the queue.
+pub(super) const PLANNED_JOBS_MAX: usize = 20_000;
+/// The plans of the search for smaller sizes have so many jobs together, so a long queue allows few of them.
+const SEARCH_JOBS_MAX: usize = 12 * PLANNED_JOBS_MAX;
 
 /// Gives the class that the job would have after an update. `None`: the update would be refused.
 pub type ClassAfter<'a> = &'a dyn Fn(&UpdateJob) -> Option<JobClass>;
@@ -42,6 +49,15 @@ pub fn update_of(change: &JobChange) -> UpdateJob {
         spec.request.ntasks = change.tasks;
         fields.push(JobField::Tasks);
     }
+    if let Some(gpus) = &change.gpus {
+        let (field, list) = match gpus.per() {
+            Per::Job => (JobField::TresPerJob, &mut spec.request.tres_per_job),
+            Per::Node => (JobField::Gres, &mut spec.request.tres_per_node),
+            Per::Task => (JobField::TresPerTask, &mut spec.request.tres_per_task),
+        };
+        *list = gpus.list.replace("gres/", "gres:");
+        fields.push(field);
+    }
     if !change.partition.is_empty() {
         spec.policy.partitions.clone_from(&change.partition);
         fields.push(JobField::Partitions);
@@ -49,57 +65,122 @@ pub fn update_of(change: &JobChange) -> UpdateJob {
     UpdateJob { fields: fields.into_iter().map(Into::into).collect(), spec: Some(spec), ..UpdateJob::default() }
 }
 
-impl Standing {
-    /// The longest time limit that helps, the largest size, and each other partition.
-    pub(super) fn remedies(
-        &self,
+/// The search for one job.
+pub(super) struct Remedies<'a> {
+    standing: &'a Standing,
+    /// Its pool is without the job's own planned start, unless the queue is too long for that.
+    at_turn: &'a Standing,
+    sluid: u64,
+    limits: &'a Limits,
+    class_after: ClassAfter<'a>,
+}
+
+impl<'a> Remedies<'a> {
+    pub(super) fn new(
+        standing: &'a Standing,
+        at_turn: &'a Standing,
         sluid: u64,
-        class: &JobClass,
-        limits: &Limits,
-        class_after: ClassAfter<'_>,
-    ) -> Vec<JobChange> {
-        let starts = |class: Arc<JobClass>| self.would_fit(&class) && self.is_confirmed(sluid, &class, limits);
-        let helps = |change: &JobChange| class_after(&update_of(change)).map(Arc::new).is_some_and(starts);
-        let partitions = &self.pool.inventory.partitions;
-        let own = class.partitions.first().and_then(|name| partitions.get(name));
-        let limit_minutes = own.map_or(0, |it| partition::time_limit_s(class, &it.rules)) / 60;
+        limits: &'a Limits,
+        class_after: ClassAfter<'a>,
+    ) -> Self {
+        Self { standing, at_turn, sluid, limits, class_after }
+    }
+
+    /// The longest time limit that helps, the largest sizes, and each other partition.
+    pub(super) fn of(&self, class: &JobClass) -> Vec<JobChange> {
+        let others = self.standing.pool.inventory.partitions.keys().filter(|name| !class.partitions.contains(name));
+        let others = others.map(|name| JobChange { partition: name.clone(), ..JobChange::default() });
+        let mut all = Vec::from_iter(self.time_limit(class));
+        all.extend(self.sizes(class));
+        all.extend(others.filter(|change| self.helps(change)));
+        all
+    }
+
+    fn time_limit(&self, class: &JobClass) -> Option<JobChange> {
+        let own = self.standing.pool.inventory.partitions.get(class.partitions.first()?)?;
+        let limit_minutes = partition::time_limit_s(class, &own.rules) / 60;
         let limit = |time_limit_minutes| JobChange { time_limit_minutes, ..JobChange::default() };
-        let fits = |minutes| class_after(&update_of(&limit(minutes))).is_some_and(|it| self.would_fit(&Arc::new(it)));
+        let fits = |minutes| self.class_that_fits(&limit(minutes)).is_some();
+        let mut longest = longest_below(limit_minutes, fits);
         // A gap shrinks while the user reads the advice. So the limit must leave a minute of it free.
-        let longest = rounded_down(longest_below(limit_minutes, fits).saturating_sub(1));
+        if self.is_allowed(&limit(longest + 1)) {
+            longest = rounded_down(longest.saturating_sub(1));
+        }
         let shorter = (0..SHORTER_MAX).map(|halvings| longest >> halvings).take_while(|minutes| *minutes != 0);
-        let time = shorter.map(limit).find(helps);
-        let size = smaller_sizes(class).into_iter().find(helps);
-        let others = partitions.keys().filter(|name| !class.partitions.contains(name));
-        let others = others.map(|name| JobChange { partition: name.clone(), ..JobChange::default() }).filter(helps);
-        time.into_iter().chain(size).chain(others).collect()
+        shorter.map(limit).find(|change| self.helps(change))
+    }
+
+    fn sizes(&self, class: &JobClass) -> Vec<JobChange> {
+        let jobs = self.standing.jobs.len();
+        let jobs_left = Cell::new(SEARCH_JOBS_MAX);
+        largest_sizes(&class.request, |change| {
+            let Some(class) = self.class_that_fits(change) else { return false };
+            if jobs > PLANNED_JOBS_MAX {
+                return true;
+            }
+            // A plan also costs the copy of the nodes.
+            let cost = jobs.max(self.standing.pool.nodes.len()).min(PLANNED_JOBS_MAX);
+            let Some(left) = jobs_left.get().checked_sub(cost) else { return false };
+            jobs_left.set(left);
+            self.is_confirmed(&class)
+        })
+    }
+
+    fn helps(&self, change: &JobChange) -> bool {
+        self.class_that_fits(change).is_some_and(|class| self.is_confirmed(&class))
+    }
+
+    /// Whether no limit of a partition, a QOS or an association forbids it, whatever is free.
+    fn is_allowed(&self, change: &JobChange) -> bool {
+        (self.class_after)(&update_of(change))
+            .is_some_and(|class| self.standing.cause(&Arc::new(class)) == Cause::Resources)
+    }
+
+    /// The class of the job after the change, if such a job fits now beside the jobs before it.
+    fn class_that_fits(&self, change: &JobChange) -> Option<Arc<JobClass>> {
+        let class = Arc::new((self.class_after)(&update_of(change))?);
+        let (standing, pool) = (self.at_turn, &self.at_turn.pool);
+        let fits = |(prepared, partition): &(Prepared, &InventoryPartition)| {
+            let Some(demand) = Demand::of(prepared, pool) else { return false };
+            standing.exceeded(&class, &prepared.scope.partition).is_none()
+                && pool.has_licenses(prepared)
+                && matches!(pool.find(prepared, &demand, &pool.nodes_of(partition).open), Found::Nodes(_))
+        };
+        if standing.places_now(&class).iter().any(fits) { Some(class) } else { None }
     }
 
     /// A changed job also changes the plan: another job can get its planned start, or it gets one in another of its partitions.
-    fn is_confirmed(&self, sluid: u64, class: &Arc<JobClass>, limits: &Limits) -> bool {
-        if self.jobs.len() > CONFIRMED_JOBS_MAX {
+    /// A job that no partition admits is in no plan, so it was tried beside all planned starts.
+    fn is_confirmed(&self, class: &Arc<JobClass>) -> bool {
+        if self.standing.jobs.len() > PLANNED_JOBS_MAX || !self.standing.jobs.contains_key(&self.sluid) {
             return true;
         }
-        let Some(mut trial) = self.with_class(sluid, class) else { return false };
-        trial.plan(limits).placements.iter().any(|placement| placement.sluid == sluid)
+        let Some(mut trial) = self.standing.with_class(self.sluid, class) else { return false };
+        trial.plan(self.limits).placements.iter().any(|placement| placement.sluid == self.sluid)
     }
+}
 
-    /// Whether such a job fits now in one of its partitions, beside all that is planned.
-    fn would_fit(&self, class: &Arc<JobClass>) -> bool {
-        let fits = |name: &str| {
-            let partition = self.pool.inventory.partitions.get(name)?;
-            partition::admits_user(class, &partition.rules).ok()?;
-            partition::admits(class, partition, &self.pool.inventory, self.accounts.accounting(), false).ok()?;
-            let scope = Scope { partition: name.to_owned(), reservation: 0 };
-            let prepared = Prepared::new(&self.pool, class, &scope, partition).ok()?;
-            let demand = Demand::of(&prepared, &self.pool)?;
-            let open = self.pool.nodes_of(partition).open;
-            let is_found = matches!(self.pool.find(&prepared, &demand, &open), Found::Nodes(_));
-            (is_found && self.pool.has_licenses(&prepared)).then_some(())
+impl Standing {
+    /// The partitions that admit such a job now, each with the nodes of one of the reservations that it may use, or of none.
+    pub(super) fn places_now(&self, class: &Arc<JobClass>) -> Vec<(Prepared, &InventoryPartition)> {
+        let (pool, accounting) = (&self.pool, self.accounts.accounting());
+        let place = |scope: Scope| {
+            let whole = pool.inventory.partitions.get(&scope.partition)?;
+            partition::admits_user(class, &whole.rules).ok()?;
+            partition::admits(class, whole, &pool.inventory, accounting, scope.reservation != 0).ok()?;
+            if !pool.has_time_in(&scope, class, self.now_ms) {
+                return None;
+            }
+            let partition = self.scopes.get(&scope)?;
+            Some((Prepared::new(pool, class, &scope, partition).ok()?, partition))
         };
-        // The trial is outside of all reservations, so it says nothing about a job that needs one.
-        class.reservation.is_empty()
-            && class.partitions.iter().any(|name| self.exceeded(class, name).is_none() && fits(name).is_some())
+        let choices = pool.reservations.choices(class, accounting, &pool.inventory).into_iter();
+        let open = choices.filter(|choice| choice.is_none_or(|it| it.is_open(self.now_ms)));
+        let scopes = open.flat_map(|choice| {
+            let reservation = choice.map_or(0, |it| it.row.id);
+            class.partitions.iter().map(move |name| Scope { partition: name.clone(), reservation })
+        });
+        scopes.filter_map(place).collect()
     }
 }
 
@@ -121,24 +202,4 @@ fn longest_below(mut too_long: u32, fits: impl Fn(u32) -> bool) -> u32 {
 fn rounded_down(minutes: u32) -> u32 {
     let step = [60, 5].into_iter().find(|step| minutes >= 20 * step).unwrap_or(1);
     minutes / step * step
-}
-
-/// Each is half of the one before. A number that the user has left open stays open.
-fn smaller_sizes(class: &JobClass) -> Vec<JobChange> {
-    let request = &class.request;
-    let has_nodes = request.min_nodes > 1 || request.max_nodes != 0;
-    let mut sizes = Vec::new();
-    for halvings in 1..u32::BITS {
-        let nodes = request.min_nodes >> halvings;
-        let tasks = request.ntasks >> halvings;
-        if nodes == 0 && tasks == 0 {
-            break;
-        }
-        sizes.push(JobChange {
-            nodes: if has_nodes { nodes.max(1) } else { 0 },
-            tasks: if request.ntasks > 1 { tasks.max(1) } else { 0 },
-            ..JobChange::default()
-        });
-    }
-    sizes
 }

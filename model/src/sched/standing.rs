@@ -248,6 +248,22 @@ impl Standing {
         Some(copy)
     }
 
+    /// A copy that has planned only the jobs before this one. Its pool has what is left for the job at its turn.
+    pub(super) fn at_turn_of(&self, sluid: u64, limits: &Limits) -> Option<Self> {
+        let positions = |job: &Job| self.queue.turns(job.class, job.rank).into_iter().map(|turn| turn.position);
+        let first = positions(self.jobs.get(&sluid)?).min()?;
+        let mut copy = self.clone();
+        for (other, job) in &self.jobs {
+            if positions(job).any(|position| position >= first) {
+                let job = copy.jobs.remove(other);
+                copy.leave(job);
+            }
+        }
+        copy.opened = true;
+        copy.plan(limits);
+        Some(copy)
+    }
+
     /// A job leaves the queue. If it had a planned start, others may use its time.
     fn leave(&mut self, job: Option<Job>) {
         let Some(job) = job else { return };

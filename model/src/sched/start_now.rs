@@ -146,7 +146,7 @@ impl Pool {
     }
 
     /// What is free now, and that no planned start needs before `until`.
-    fn free_until(&self, prepared: &Prepared, position: u32, until: Time) -> Cow<'_, NodeFree> {
+    pub(super) fn free_until(&self, prepared: &Prepared, position: u32, until: Time) -> Cow<'_, NodeFree> {
         let (node, availability) = (&self.nodes[position as usize], prepared.availability(self, position));
         match availability.until(until) {
             least if self.is_reserved(position) => {

@@ -18,7 +18,8 @@ use crate::sched::limits::Limits;
 use crate::sched::pool::Shortfall;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::Scope;
-use crate::sched::remedies::ClassAfter;
+use crate::sched::remedies::{ClassAfter, PLANNED_JOBS_MAX, Remedies};
+use crate::sched::shortage::Shortage;
 use crate::sched::standing::Standing;
 
 /// The answer.
@@ -39,6 +40,8 @@ pub struct Why {
     pub start_ms: Option<u64>,
     /// Whether the scheduler keeps resources free for this start.
     pub is_planned: bool,
+    /// What it needs more of than is free.
+    pub shortages: Vec<Shortage>,
     /// Changes with which it would start now.
     pub remedies: Vec<JobChange>,
 }
@@ -71,7 +74,14 @@ impl Standing {
             Err(denial) => Cause::Itself(denial),
             Ok(()) => self.cause(class),
         };
-        let can_start_later = matches!(cause, Cause::Resources | Cause::Limit(_));
+        let (mut shortages, mut remedies) = (Vec::new(), Vec::new());
+        if matches!(cause, Cause::Resources | Cause::Limit(_) | Cause::Partitions(_)) && !job.is_het() {
+            let is_short = self.jobs.len() <= PLANNED_JOBS_MAX;
+            let own_turn = if is_short { self.at_turn_of(job.sluid(), limits) } else { None };
+            let at_turn = own_turn.as_ref().unwrap_or(self);
+            shortages = at_turn.shortages(class);
+            remedies = Remedies::new(self, at_turn, job.sluid(), limits, class_after).of(class);
+        }
         let start_ms = if is_planned { Some(planned_ms) } else { self.earliest_ms(class).filter(|_| !job.is_het()) };
         let begin_ms = (cause == Cause::Itself(Denial::BeginTime)).then_some(readiness.begin_ms);
         let new_reason = told.and_then(|waiting| Reason::from_code(u16::try_from(waiting.reason).ok()?));
@@ -82,16 +92,13 @@ impl Standing {
             watts: self.pool.watts.shortfalls.get(&job.sluid()).cloned(),
             start_ms: begin_ms.or(start_ms.filter(|_| cause == Cause::Resources)),
             is_planned,
-            remedies: if can_start_later && !job.is_het() {
-                self.remedies(job.sluid(), class, limits, class_after)
-            } else {
-                Vec::new()
-            },
+            shortages,
+            remedies,
             cause,
         }
     }
 
-    fn cause(&self, class: &Arc<JobClass>) -> Cause {
+    pub(super) fn cause(&self, class: &Arc<JobClass>) -> Cause {
         let (inventory, accounting) = (&self.pool.inventory, self.accounts.accounting());
         let denials = class.partitions.iter().map(|name| {
             let admitted = match inventory.partitions.get(name) {

@@ -3,6 +3,7 @@
 interface Problem {
   description: string;
   error: string;
+  error_number: number;
   source: string;
 }
 
@@ -14,6 +15,8 @@ export class ApiError extends Error {
     message: string,
     /** False if a proxy has answered in its place. */
     readonly isFromController = false,
+    /** Slurm's number of the error, and the place in the request that it concerns. */
+    readonly first?: Pick<Problem, "error_number" | "source">,
   ) {
     super(message);
   }
@@ -45,15 +48,19 @@ export async function readError(response: Response): Promise<ApiError> {
   const answer = (await response.json().catch(() => null)) as { errors?: Problem[] } | null;
   const text = [...new Set(answer?.errors?.map(textOf))].join(" ");
   const message = readable(text) || `The answer has HTTP status ${response.status}.`;
-  return new ApiError(response.status, message, answer?.errors !== undefined);
+  return new ApiError(response.status, message, answer?.errors !== undefined, answer?.errors?.[0]);
 }
 
-/** A source such as "#/job/script/" is a place in the request. Its error is the parser's, and tells a user nothing. */
+/**
+ * A source such as "#/job/script/" is a place in the request. Its error is the parser's, and tells a user nothing.
+ * Any other source is the cause in the cluster's own words, which the commands print too.
+ */
 function textOf({ description, error, source }: Problem) {
   if (source === "#/users/") return "There is no user with this name.";
-  const isOfParser = source.startsWith("#/") && description !== "" && !description.startsWith("Unable to");
-  const parts = isOfParser || error === "Unspecified error" ? [description] : [description, error];
-  return [...new Set(parts.filter(Boolean))].join(": ") || error;
+  const isPlace = source.startsWith("#/");
+  const isOfParser = isPlace && description !== "" && !description.startsWith("Unable to");
+  const general = isOfParser || error === "Unspecified error" || source.includes(error) ? "" : error;
+  return [...new Set([description, general, isPlace ? "" : source].filter(Boolean))].join(": ") || error;
 }
 
 /** These characters reverse the text that follows them. */

@@ -13,6 +13,8 @@ export interface Rights {
 export interface Session {
   user: string;
   home: string;
+  /** Only on a trial cluster. */
+  commands_dir: string | null;
   role: "user" | "operator" | "administrator";
   may: Rights;
   cluster: string;
@@ -35,6 +37,9 @@ const ANSWER_MS_MAX = 20_000;
 /** Far below the five minutes for which the controllers know an Idempotency-Key. */
 const REPEAT_MS_MAX = 30_000;
 export const RETRY_MS = 500;
+/** The time of the last logout in any tab of this address. Another tab's standby token would outlast it. */
+const LOGOUT = "logout";
+const logoutBeforeLoad = localStorage.getItem(LOGOUT);
 
 export const session = signal<Session | null>(null);
 /** Why there is no session. Null until the first answer. */
@@ -56,6 +61,7 @@ export async function request<T>(method: string, path: string, body?: object, ca
   };
   const deadline = Date.now() + REPEAT_MS_MAX;
   while (Date.now() < deadline && !cancel?.aborted) {
+    if (followLogout()) throw new Error("You are logged out.");
     const to = connection.peek();
     const signal = AbortSignal.any([to.requests.signal, AbortSignal.timeout(ANSWER_MS_MAX)]);
     try {
@@ -100,6 +106,15 @@ export async function recover(from: Connection, error: unknown): Promise<boolean
   }
   await sleep(RETRY_MS);
   return true;
+}
+
+export const announceLogout = () => localStorage.setItem(LOGOUT, `${Date.now()}`);
+
+/** Ends the session if any tab has logged out since this one was loaded, and says whether one has. */
+export function followLogout() {
+  const hasLoggedOut = localStorage.getItem(LOGOUT) !== logoutBeforeLoad;
+  if (hasLoggedOut && session.peek()) endSession("You are logged out.");
+  return hasLoggedOut;
 }
 
 export function endSession(why: string) {

@@ -5,7 +5,7 @@ import { request } from "./connection";
 import { changes, isVisible } from "./events";
 import { historyPauseMs, pauseMs } from "./pace";
 
-/** After an error, `data` is the last answer for the same path. While a new path loads, it is that of the old one. */
+/** After an error, `data` is the last answer for the same path. While a new path loads, there is none. */
 export interface Query<T> {
   data?: T;
   error?: unknown;
@@ -38,7 +38,7 @@ export function useQuery<T>(path: string | false, refresh: Refresh): Query<T> {
       wanted.value = false;
     };
   }, []);
-  return path ? query : {};
+  return query.path === path ? query : {};
 }
 
 async function queryLoop<T>(

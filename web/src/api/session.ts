@@ -1,6 +1,16 @@
 // Logs in with the link of `muster web`, renews the standby token, and logs out.
 import { ApiError, messageOf, readAnswer } from "./answer";
-import { endSession, request, send, type Rights, session, type Session } from "./connection";
+import {
+  announceLogout,
+  endSession,
+  followLogout,
+  request,
+  send,
+  type Rights,
+  session,
+  type Session,
+} from "./connection";
+import { forgetAll } from "./kept";
 import { muster } from "./paths";
 
 const RENEW_MS = 60_000;
@@ -20,10 +30,13 @@ export function keepSession() {
   void logIn();
   // A link that is pasted into an open tab only changes the fragment.
   addEventListener("hashchange", () => location.hash.startsWith(LOGIN) && location.reload());
+  addEventListener("storage", followLogout);
   setInterval(() => session.peek() && void renew(), RENEW_MS);
 }
 
 export async function logOut() {
+  forgetAll();
+  announceLogout();
   endSession("Logging out…");
   await send("", muster("session"), { method: "DELETE" }).then(
     () => endSession("You are logged out."),
@@ -34,9 +47,12 @@ export async function logOut() {
 async function logIn() {
   const code = location.hash.startsWith(LOGIN) && location.hash.slice(LOGIN.length);
   if (code) location.replace(takeWantedView());
+  const withCookie = () => send("", muster("session"), {});
+  // An old link does not end the login that the browser has.
+  const withCode = () =>
+    send("", muster("session"), { method: "POST", headers: { Authorization: `Bearer ${code}` } }).catch(withCookie);
   try {
-    const init = code ? { method: "POST", headers: { Authorization: `Bearer ${code}` } } : {};
-    session.value = await readAnswer<Session>(await send("", muster("session"), init));
+    session.value = await readAnswer<Session>(await (code ? withCode() : withCookie()));
   } catch (error) {
     if (!(error instanceof ApiError && error.needsLogin)) endSession(messageOf(error));
     else if (code) endSession("This link is not valid, or has expired.");
@@ -55,5 +71,8 @@ function takeWantedView() {
 async function renew() {
   const renewed = await request<Session>("GET", muster("session")).catch(() => null);
   const old = session.peek();
-  if (renewed && old) session.value = { ...renewed, controller: old.controller };
+  if (!renewed || !old) return;
+  // All tabs have one cookie. What this user has typed must not be kept for another.
+  if (renewed.user !== old.user) endSession("Another user has logged in with this browser.");
+  else session.value = { ...renewed, controller: old.controller };
 }

@@ -10,6 +10,7 @@ type ActionProps = FormProps & { object: string; label?: string };
 const TOAST_MS = 8_000;
 const openAction = signal<ActionProps | null>(null);
 export const toast = signal("");
+addEventListener("hashchange", () => (openAction.value = null));
 
 export function Action(action: ActionProps) {
   return <button onClick={() => (openAction.value = action)}>{action.label ?? action.verb}</button>;
@@ -35,8 +36,8 @@ function Dialog(action: ActionProps) {
   const close = () => dialog.current?.close();
   const run = async (values: Values) => {
     try {
-      await action.run(values);
-      toast.value = `${title}: accepted.`;
+      const remark = await action.run(values);
+      toast.value = `${title}: accepted.${typeof remark === "string" ? ` ${remark}` : ""}`;
       close();
     } catch (error) {
       if (dialog.current) throw error;

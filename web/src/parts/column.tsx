@@ -1,6 +1,6 @@
 // A column says how a table shows, sorts and exports one value of its rows.
 import type { ComponentChildren as Children } from "preact";
-import { count, dateOf, time } from "./format";
+import { bytes, count, dateOf, duration, energy, mebibytes, minutes, time } from "./format";
 
 export type Value = string | number | null | undefined;
 
@@ -11,6 +11,8 @@ export interface Column<T> {
   /** For sorting and CSV, and shown unless there is `show`. */
   value?: (row: T) => Value;
   show?: (row: T) => Children;
+  /** The unit of `value`, for the header of a CSV file. */
+  unit?: string;
   /** The field by which the API sorts a PagedTable. */
   sort?: string;
   /** In rem. */
@@ -27,6 +29,14 @@ export interface Column<T> {
 type More<T> = Partial<Column<T>>;
 type NumberOf<T> = (row: T) => number | null;
 
+const UNITS = new Map([
+  [duration, "s"],
+  [minutes, "min"],
+  [mebibytes, "MiB"],
+  [bytes, "bytes"],
+  [energy, "J"],
+]);
+
 export const MINOR = { isMinor: true };
 export const EXTRA = { isExtra: true };
 
@@ -37,7 +47,7 @@ export const text = <T,>(title: string, value: (row: T) => Value, more?: More<T>
 });
 
 export function number<T>(title: string, value: NumberOf<T>, format = count, more?: More<T>): Column<T> {
-  return { title, value, show: (row) => format(value(row)), isNumber: true, ...more };
+  return { title, value, show: (row) => format(value(row)), unit: UNITS.get(format), isNumber: true, ...more };
 }
 
 export function date<T>(title: string, unixS: NumberOf<T>, more?: More<T>): Column<T> {
@@ -45,6 +55,7 @@ export function date<T>(title: string, unixS: NumberOf<T>, more?: More<T>): Colu
     title,
     value: (row) => dateOf(unixS(row))?.toISOString(),
     show: (row) => <time>{time(unixS(row))}</time>,
+    unit: "UTC",
     width: 7.5,
     ...more,
   };

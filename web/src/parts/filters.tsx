@@ -8,14 +8,19 @@ interface ChoiceProps {
   options: [string, string][];
 }
 
-export function Search({ name, label }: { name: string; label: string }) {
+/** A new text also clears the parameter `resets`. */
+export function Search({ name, label, resets }: { name: string; label: string; resets?: string }) {
+  const set = (text: string) => {
+    if (resets) setParameter(resets, "");
+    setParameter(name, text);
+  };
   return (
     <input
       type="search"
       aria-label={label}
       placeholder={label}
       value={parameter(name)}
-      onInput={(event) => setParameter(name, event.currentTarget.value)}
+      onInput={(event) => set(event.currentTarget.value)}
     />
   );
 }
@@ -46,13 +51,15 @@ export function Tabs({ name, label, options }: ChoiceProps) {
   );
 }
 
-/** The API's filters for those parameters that are set: {user: "user_name="} gives ["user_name=alice"]. */
+/** The API's filters for those parameters that are set: {state: "state="} gives ["state=FAILED"]. */
 export function filtersOf(conditions: Record<string, string>) {
-  return Object.entries(conditions).flatMap(([key, condition]) => (parameter(key) ? condition + parameter(key) : []));
+  return Object.entries(conditions).flatMap(([key, condition]) =>
+    parameter(key).trim() ? condition + parameter(key).trim() : [],
+  );
 }
 
 /** For lists that the page filters itself, by the parameter `search`. */
 export function matchesSearch(...texts: string[]) {
-  const search = parameter("search").toLowerCase();
+  const search = parameter("search").trim().toLowerCase();
   return !search || texts.some((text) => text.toLowerCase().includes(search));
 }

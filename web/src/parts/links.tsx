@@ -17,7 +17,8 @@ export function NodeLinks({ list }: { list: string }) {
 }
 
 /** The tasks of an array that wait have no view of their own. */
-export const JobLink = ({ id }: { id: string }) => <a href={link(["jobs", id.replace(/_\[.*/, "")])}>{id}</a>;
+export const jobHref = (id: string) => link(["jobs", id.replace(/_\[.*/, "")]);
+export const JobLink = ({ id }: { id: string }) => <a href={jobHref(id)}>{id}</a>;
 
 /** Links the ids of "afterok:12:13(unfulfilled)". */
 export function Dependencies({ text }: { text: string }) {

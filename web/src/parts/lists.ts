@@ -39,7 +39,7 @@ export function foldHosts(names: string[]) {
 }
 
 /** "08-10,3" gives 08, 09, 10 and 3. */
-export function expandRanges(ranges: string): string[] {
+function expandRanges(ranges: string): string[] {
   return [...ranges.matchAll(/(\d+)(?:-(\d+))?/g)].flatMap(([, first = "", last = first]) =>
     Array.from({ length: +last - +first + 1 }, (_, at) => String(+first + at).padStart(first.length, "0")),
   );

@@ -1,12 +1,11 @@
 // A table of jobs that the controller filters and sorts. The page has only the rows around those in view.
-import { useState } from "preact/hooks";
-import { ApiError } from "../api/answer";
+import { useRef, useState } from "preact/hooks";
 import { request } from "../api/connection";
 import type { Paged, Parameters } from "../api/paths";
-import { type Refresh, useQuery } from "../api/query";
+import { type Query, type Refresh, useQuery } from "../api/query";
 import { Export } from "./export";
 import { plural } from "./format";
-import { Empty, Loaded } from "./layout";
+import { Loaded } from "./layout";
 import { parameter, setParameter } from "./route";
 import { Grid, type TableProps } from "./table";
 
@@ -16,6 +15,8 @@ interface PagedProps<T> extends Omit<TableProps<T>, "rows"> {
   path: (page: Parameters) => string;
   defaultOrder: string;
   refresh?: Refresh;
+  /** The command that lists the same jobs. */
+  command: string;
   /** A field that differs in all rows. It breaks ties, so that pages fit together. */
   unique?: string;
 }
@@ -27,17 +28,19 @@ export function PagedTable<T>({
   unique = "job_id",
   columns,
   empty,
+  command,
 }: PagedProps<T>) {
-  const [offset, setOffset] = useState(0);
+  const [scrolled, setScrolled] = useState({ selection: "", offset: 0 });
   const order = parameter("sort") || defaultOrder;
   const sort = order.endsWith(unique) ? order : `${order},${unique}`;
-  const query = useQuery<{ jobs: T[] } & Paged>(path({ sort, offset, limit: 3 * PAGE_ROWS }), refresh);
   const selection = path({ sort });
+  const offset = scrolled.selection === selection ? scrolled.offset : 0;
+  const page = useQuery<{ jobs: T[] } & Paged>(path({ sort, offset, limit: 3 * PAGE_ROWS }), refresh);
+  const query = useLastPage(page, selection);
   const all = async () => (await request<{ jobs: T[] }>("GET", selection)).jobs;
-  const onScroll = (row: number) => setOffset(Math.max(0, Math.floor(row / PAGE_ROWS) - 1) * PAGE_ROWS);
+  const onScroll = (row: number) =>
+    setScrolled({ selection, offset: Math.max(0, Math.floor(row / PAGE_ROWS) - 1) * PAGE_ROWS });
   const onOrder = (order: string) => setParameter("sort", order);
-  // A search for an id is answered with "not found".
-  if (query.error instanceof ApiError && query.error.status === 404) return <Empty>{empty}</Empty>;
   return (
     <Loaded query={query}>
       {({ jobs, page }) => (
@@ -46,11 +49,18 @@ export function PagedTable<T>({
           {page.total > 0 && (
             <footer class="row muted">
               {plural(page.total, "row")}
-              <Export name="jobs" columns={columns} rows={all} />
+              <Export name="jobs" columns={columns} rows={all} command={command} />
             </footer>
           )}
         </>
       )}
     </Loaded>
   );
+}
+
+/** While the next page of the same selection loads, the rows around it stay. */
+function useLastPage<T>(query: Query<T>, selection: string): Query<T> {
+  const last = useRef<{ selection: string; data?: T }>({ selection });
+  if (query.data || last.current.selection !== selection) last.current = { selection, data: query.data };
+  return { ...query, data: last.current.data };
 }

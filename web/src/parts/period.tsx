@@ -1,4 +1,5 @@
 // Chooses a period of whole days, in the browser's time zone. The choice is a part of the URL.
+import { type Column, text } from "./column";
 import { Select } from "./filters";
 import { parameter, setParameter } from "./route";
 
@@ -30,10 +31,18 @@ export function chosenPeriod(defaultDays: number): Period {
   return { since: +start / 1000, until: +end / 1000, first: dayOf(start), last: dayOf(new Date(+end - 1)) };
 }
 
-export function PeriodChoice({ defaultDays }: { defaultDays: number }) {
+/** An exported file says which days it covers. */
+export const periodColumns = <T,>({ first, last }: Period): Column<T>[] => [
+  text("First day", () => first),
+  text("Last day", () => last),
+  text("Time zone of the days", () => Intl.DateTimeFormat().resolvedOptions().timeZone),
+];
+
+/** `recent` are the choices before the months. */
+export function PeriodChoice({ defaultDays, recent }: { defaultDays: number; recent?: [string, string][] }) {
   const { first, last } = chosenPeriod(defaultDays);
   const options: [string, string][] = [
-    ...DAYS.map((days): [string, string] => [days === defaultDays ? "" : `${days}`, `Last ${days} days`]),
+    ...(recent ?? DAYS.map((days): [string, string] => [days === defaultDays ? "" : `${days}`, `Last ${days} days`])),
     ["month", "This month"],
     ["last-month", "Last month"],
     ["dates", "From … to …"],

@@ -1,5 +1,5 @@
 // Slurm's trackable resources in plain words.
-import { capitalized, energy, mebibytes, plural, sum } from "./format";
+import { capitalized, energy, mebibytes, plural } from "./format";
 
 const NOUNS: Record<string, string> = { cpu: "CPU", node: "node", billing: "billing unit" };
 const NAMES: Record<string, string> = { mem: "Memory", energy: "Energy", node: "Nodes", billing: "Billing units" };
@@ -26,15 +26,8 @@ export function resourcesText(list: string) {
   return [...amounts].map(([tres, amount]) => amountText(tres, amount)).join(", ");
 }
 
-/** The GPUs of "gres/gpu=3,gres/gpu:a100=2" or "gres/gpu:a100:2". An entry without a type is the sum of all types. */
-export function gpusInTres(list: string) {
-  const entries = [...list.matchAll(/(?:^|,)gres\/gpu(?::([^:=,]+))??(?:[:=](\d+))?(?=,|$)/g)];
-  const untyped = entries.filter(([, type]) => !type);
-  return sum(untyped.length ? untyped : entries, ([, , amount = "1"]) => Number(amount));
-}
-
 /** "4G" gives 4096. */
-export function mibOf(size: string) {
+function mibOf(size: string) {
   const [, amount, unit = "M"] = /^([\d.]+)([KMGTP])?/.exec(size) ?? [];
   return amount ? Number(amount) * 1024 ** ("KMGTP".indexOf(unit) - 1) : null;
 }

@@ -43,7 +43,7 @@ const LAYERS: &[(&str, &str)] = &[
     ),
     (
         "crates/fields/src",
-        "early_end, interruption, key, note, value ← request ← field ← records ← accounts ← json, own, script, text ← completion",
+        "early_end, interruption, key, note, value ← request ← field ← records ← accounts ← own, script, text ← json ← completion",
     ),
     ("cli/src", "connect ← listing, request ← commands"),
     (

@@ -118,8 +118,6 @@ fn names<'a>(nodes: impl Iterator<Item = &'a Node>) -> String {
     hostlist::fold(&nodes.map(|node| node.row.name.as_str()).collect::<Vec<_>>())
 }
 
-/// A job that has resources on the drained nodes.
-
 async fn jobs_on(reach: &Reach, nodes: &[Node]) -> Result<Vec<Holder>, Refusal> {
     let by_index = nodes.iter().map(|node| (node.row.node, node.row.name.clone())).collect();
     let list = reach.client.jobs(ListJobs::default()).await?;

@@ -16,7 +16,11 @@ pub(super) fn read(options: Options<'_>) -> Result<RunFilter, QueryError> {
         list(option).iter().map(|word| id(word).ok_or_else(|| invalid(word))).collect()
     };
     Ok(RunFilter {
-        of_job: JobFilter { qos: lower("qos"), nodes: options.nodes("nodelist", "")?, ..JobFilter::default() },
+        of_job: JobFilter {
+            qos: lower("qos"),
+            nodes: options.nodes("nodelist", "")?.into_iter().collect(),
+            ..JobFilter::default()
+        },
         states: list("state").iter().map(|word| state(word)).collect::<Result<_, _>>()?,
         groups: ids("group", "group", group_id)?,
         associations: ids("associations", "association", |word| word.parse().ok())?,

@@ -92,7 +92,7 @@ impl Origin<'_> {
 
 /// `--wrap` makes a shell script of a command line.
 fn wrapped(command: &str) -> Vec<u8> {
-    raw::bytes(&format!("#!/bin/sh\n# This script was created by sbatch --wrap.\n\n{command}\n")).into_owned()
+    raw::bytes(&muster_fields::own::draft::wrapped_script(command)).into_owned()
 }
 
 /// Reads one byte more than the limit, to know whether the script is too large. Something unreadable,

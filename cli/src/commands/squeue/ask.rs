@@ -1,6 +1,6 @@
 //! Sends one request, and prints its listing.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::errno;
 use muster_dialect::jobid::JobSpec;
@@ -35,7 +35,7 @@ pub(super) async fn once(reach: &Reach, query: &ListQuery, options: Options<'_>,
 }
 
 /// The first name of `-w` that no node has.
-async fn unknown_node<'a>(reach: &Reach, names: &'a [String]) -> Option<&'a String> {
+async fn unknown_node<'a>(reach: &Reach, names: &'a BTreeSet<String>) -> Option<&'a String> {
     if names.is_empty() {
         return None;
     }

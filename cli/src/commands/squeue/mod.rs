@@ -43,7 +43,7 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Err(code) => return code,
     };
     let (site, _) = &clusters.answering[0];
-    query.filter.nodes.iter_mut().for_each(|name| *name = site.node_name(name));
+    query.filter.nodes = query.filter.nodes.iter().map(|name| site.node_name(name)).collect();
     let titles = query.records.in_blocks(options, clusters.are_several());
     let once = async || clusters.each(titles, async |reach| ask::once(reach, &query, options, reporter).await).await;
     clusters.exit_code(block_on(repeat(query.iterate_s, once)))

@@ -179,13 +179,14 @@ fn filter(options: Options<'_>, is_of_all_states: bool) -> Result<JobFilter, Que
         qos: options.words("qos", "SQUEUE_QOS"),
         licenses: options.words("licenses", "SQUEUE_LICENSES"),
         reservations: options.words("reservation", "SQUEUE_RESERVATION"),
-        nodes: options.nodes("nodelist", "SQUEUE_NODELIST")?,
+        nodes: options.nodes("nodelist", "SQUEUE_NODELIST")?.into_iter().collect(),
         states: match options.parsed.has("start") {
             true => vec![StateFilter::Base(JobState::Pending)],
             false => states(options.text("states", "SQUEUE_STATES").or(is_of_all_states.then_some("all")))?,
         },
         not_of_user: options.parsed.has("notme").then(|| rustix::process::getuid().as_raw()),
         running_s: running_s(options)?,
+        name_part: String::new(),
     })
 }
 

@@ -59,7 +59,7 @@ impl RunSink for JobSums {
 }
 
 fn runs(conditions: &Conditions, period_s: &Range<u64>) -> RunQuery {
-    let of_job = JobFilter { nodes: conditions.nodes.clone(), ..JobFilter::default() };
+    let of_job = JobFilter { nodes: conditions.nodes.iter().cloned().collect(), ..JobFilter::default() };
     RunQuery {
         jobs: conditions.jobs.iter().map(|id| JobSpec { step: None, ..id.clone() }).collect(),
         partitions: conditions.partitions.clone(),

@@ -1,21 +1,21 @@
-//! The limits of a user, and the usage of accounts over time.
+//! Associations, QOS and shares, the limits of a user, and the usage of accounts over time.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use muster_dialect::errno;
 use muster_fields::Problem;
-use muster_fields::own::{AccountTree, LimitSources, UserLimit};
+use muster_fields::own::{AccountTree, AssociationRows, LimitSources, QosRows, ShareRows, UserLimit};
 use muster_proto::durable::usage_subject::Kind;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
-use muster_proto::wire::{ListAccounting, ListPartitions, ReportUsage, UsageReport};
+use muster_proto::wire::{AccountingList, ListAccounting, ListPartitions, ListShares, ReportUsage, UsageReport};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
-use crate::rest::query::{number, wrong};
+use crate::rest::query::{names, number, wrong};
 use crate::services::period_starts;
 
 /// Hours or days in an answer without `since`.
@@ -56,12 +56,34 @@ struct AccountUsage {
     used_s: Vec<u64>,
 }
 
-pub(super) async fn limits(call: &mut RestCall) -> Result<Answer, Problem> {
-    let user = call.whole_parameters("user").last().filter(|name| !name.is_empty()).unwrap_or(&call.user);
-    let (question, failed) = (ListAccounting { with_deleted: false, with_use: true }, "Unable to query limits");
-    let Reply::Accounting(list) = call.ask(Body::ListAccounting(question), failed).await? else {
+pub(super) async fn associations(call: &mut RestCall) -> Result<Answer, Problem> {
+    let list = accounting(call, false).await?;
+    call.in_background(move || Answer::own(&AssociationRows::from(list))).await
+}
+
+pub(super) async fn qos(call: &mut RestCall) -> Result<Answer, Problem> {
+    Ok(Answer::own(&QosRows::from(accounting(call, false).await?)))
+}
+
+pub(super) async fn shares(call: &mut RestCall) -> Result<Answer, Problem> {
+    let question = ListShares { accounts: Vec::new(), users: names(call, "users") };
+    let Reply::Shares(list) = call.ask(Body::ListShares(question), "Unable to query shares").await? else {
         return Err(unexpected());
     };
+    call.in_background(move || Answer::own(&ShareRows::from(list))).await
+}
+
+async fn accounting(call: &RestCall, with_use: bool) -> Result<AccountingList, Problem> {
+    let question = ListAccounting { with_deleted: false, with_use };
+    match call.ask(Body::ListAccounting(question), "Unable to query limits").await? {
+        Reply::Accounting(list) => Ok(list),
+        _ => Err(unexpected()),
+    }
+}
+
+pub(super) async fn limits(call: &mut RestCall) -> Result<Answer, Problem> {
+    let user = call.whole_parameters("user").last().filter(|name| !name.is_empty()).unwrap_or(&call.user);
+    let (list, failed) = (accounting(call, true).await?, "Unable to query limits");
     let partitions = match call.ask(Body::ListPartitions(ListPartitions::default()), failed).await {
         Ok(Reply::Partitions(list)) => list.partitions,
         Err(private) if private.error == errno::ESLURM_ACCESS_DENIED => Vec::new(),
@@ -91,18 +113,23 @@ pub(super) async fn usage(call: &mut RestCall) -> Result<Answer, Problem> {
 
 /// The starts of the whole periods that cover the time from `since` to `until`, and the end of the last one.
 fn periods(call: &RestCall) -> Result<(Vec<u64>, u64), Problem> {
-    let (are_days, length_s) = match call.whole_parameters("period").last() {
-        None | Some("day") => (true, 86_400),
-        Some("hour") => (false, 3_600),
-        Some(_) => return Err(wrong("period", "Expected hour or day")),
+    // A week is seven days from the first one on.
+    let (are_days, units) = match call.whole_parameters("period").last() {
+        None | Some("day") => (true, 1),
+        Some("week") => (true, 7),
+        Some("hour") => (false, 1),
+        Some(_) => return Err(wrong("period", "Expected hour, day or week")),
     };
+    let length_s = units as u64 * if are_days { 86_400 } else { 3_600 };
     let until_s = number::<u32>(call, "until")?.map_or(call.now_ms() / 1_000, u64::from);
     let since_s = number::<u32>(call, "since")?.map_or(until_s.saturating_sub((PERIODS - 1) * length_s + 1), u64::from);
-    let starts_s: Vec<u64> =
-        period_starts(since_s, are_days, &muster_channel::time_zone()).take(PERIODS_MAX + 1).collect();
+    let mut starts_s: Vec<u64> =
+        period_starts(since_s, are_days, &muster_channel::time_zone()).take(PERIODS_MAX * units + 1).collect();
     let count = starts_s.iter().position(|start_s| *start_s >= until_s).filter(|_| since_s < until_s);
     let count = count.ok_or_else(|| wrong("since", format!("Expected 1 to {PERIODS_MAX} periods before \"until\"")))?;
-    Ok((starts_s[..count].to_vec(), starts_s[count]))
+    let end_s = starts_s[count];
+    starts_s.truncate(count);
+    Ok((starts_s.into_iter().step_by(units).collect(), end_s))
 }
 
 pub(super) async fn report(call: &RestCall, start_s: u64, end_s: u64, tres: &String) -> Result<UsageReport, Problem> {

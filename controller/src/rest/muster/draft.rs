@@ -74,19 +74,31 @@ pub(super) async fn submit(call: &mut RestCall) -> Result<Answer, Problem> {
         })?,
         _ => {
             let User { name, home, .. } = user(call).await?;
-            let path = if logs_in { "" } else { "PATH=/usr/local/bin:/usr/bin:/bin\0" };
+            let own = commands_dir().map_or_else(String::new, |dir| dir + ":");
+            let path = if logs_in { String::new() } else { format!("PATH={own}/usr/local/bin:/usr/bin:/bin\0") };
             Bytes::from(format!("{path}HOME={home}\0USER={name}\0LOGNAME={name}"))
         }
     };
     let old = old.map(|job| *job.spec);
-    let job = in_context(call, move |context| draft.into_job(&before, old.as_ref(), &inherited, context)).await?;
-    let (mut job, warnings) = job.map_err(|why| wrong("draft", why))?;
+    let job = in_context(call, move |context| {
+        let job = draft.clone().into_job(&before, old.as_ref(), &inherited, context);
+        job.map_err(|why| match draft.option_with(&why, context) {
+            Some(name) => wrong(&format!("draft/options/{name}"), why),
+            None => wrong("draft", why),
+        })
+    });
+    let (mut job, warnings) = job.await??;
     job.spec.export_none |= logs_in;
     for warning in warnings {
         call.warnings.add(warning, "#/draft/");
     }
     let submitted = submit_described(call, vec![job], JobKind::Batch).await?;
     Ok(Answer::own(&SubmittedDraft { job_id: submitted.job_id, message: submitted.message }))
+}
+
+/// The folder of the commands, on a trial cluster that has them outside the usual `PATH`.
+pub(in crate::rest) fn commands_dir() -> Option<String> {
+    std::env::var("MUSTER_COMMANDS_DIR").ok()
 }
 
 async fn own_batch_job(call: &RestCall) -> Result<JobRecords, Problem> {

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use muster_dialect::{errno, hostlist};
 use muster_fields::Problem;
-use muster_fields::own::{self, Holder, IdleGpus};
+use muster_fields::own::{self, Holder, IdleGpus, Maintenance};
+use muster_fields::records::Job;
 use muster_proto::durable::{NodeRow, Series, record_row::About};
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
@@ -15,7 +16,7 @@ use serde::Serialize;
 use super::jobs::with_all;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
-use crate::rest::query::{number, wrong};
+use crate::rest::query::{account_names, number, wrong};
 
 /// The period of a node's events without `since`.
 const EVENTS_S: u64 = 30 * 86_400;
@@ -58,7 +59,7 @@ struct NodeEvent {
 }
 
 pub(super) async fn holders(call: &mut RestCall) -> Result<Answer, Problem> {
-    let names = call.whole_parameters("nodes").last().filter(|names| !names.is_empty());
+    let names = call.whole_parameters("nodes").last().map(str::trim).filter(|names| !names.is_empty());
     let mut names = names.ok_or_else(|| wrong("nodes", "Expected a host list"))?.to_owned();
     let mut wanted = Vec::new();
     if names.eq_ignore_ascii_case("ALL") {
@@ -77,17 +78,25 @@ pub(super) async fn holders(call: &mut RestCall) -> Result<Answer, Problem> {
         return Err(Problem::new(errno::ESLURM_INVALID_NODE_NAME, format!("There is no node {name}"), "#/nodes/"));
     }
     let by_index = rows.values().map(|row| (row.node, row.name.clone())).collect();
+    let maintenance = number::<u32>(call, "maintenance_start")?.map(|start_s| Maintenance {
+        // No reservation has this name.
+        name: ",".to_owned(),
+        start_ms: u64::from(start_s) * 1_000,
+        nodes: rows.keys().cloned().collect(),
+    });
     let named =
         |it: NodeRow| NamedNode { name: it.name, is_drained: it.drain, reason: it.reason, reason_ms: it.reason_ms };
     let nodes = rows.into_values().map(named).collect();
     let question = ListJobs { packed: true, shares_parts: true, shares_records: true, ..ListJobs::default() };
     let jobs = call.ask_for_jobs(Body::ListJobs(question), "Unable to query jobs").await?;
-    let jobs = call.in_background(move || with_all(&jobs, |jobs| own::holders(jobs, &by_index))).await??;
+    let is_wanted = move |job: &Job| maintenance.as_ref().is_none_or(|it| it.is_met_by(job));
+    let find = move || with_all(&jobs, |jobs| own::holders(jobs.filter(&is_wanted), &by_index));
+    let jobs = call.in_background(find).await??;
     Ok(Answer::own(&Holders { jobs, nodes }))
 }
 
 pub(super) async fn idle_gpus(call: &mut RestCall) -> Result<Answer, Problem> {
-    let accounts = call.parameters("accounts").map(str::to_lowercase).collect();
+    let accounts = account_names(call);
     let node = call.whole_parameters("node").last().unwrap_or_default().to_owned();
     let question = Body::ListIdleGpus(ListIdleGpus { accounts, node });
     let Reply::IdleGpus(list) = call.ask(question, "Unable to tell which GPUs are idle").await? else {

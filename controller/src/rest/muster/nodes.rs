@@ -1,11 +1,12 @@
-//! Lists the faults of nodes, and fences and reboots nodes.
+//! Lists nodes and their faults, and fences and reboots nodes.
 
 use muster_fields::Problem;
-use muster_fields::own::{FENCE_WHY_BYTES_MAX, Fences, NodeFaults, fence_request};
+use muster_fields::own::{FENCE_WHY_BYTES_MAX, Fences, NodeFaults, NodeRows, fence_request};
+use muster_fields::records::Node;
 use muster_proto::durable::{CancelFence, ConfirmNodeDead, RebootNodes, reboot::Next};
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
-use muster_proto::wire::{FencePlanStep, ListFences, ListNodes, PlanFence};
+use muster_proto::wire::{FencePlanStep, ListFences, ListNodes, NodeList, PlanFence};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -85,15 +86,23 @@ enum NextState {
     Down,
 }
 
+pub(super) async fn list(call: &mut RestCall) -> Result<Answer, Problem> {
+    let nodes = named(call, true).await?.nodes.into_iter();
+    let rows = move || nodes.map(|info| Node::new(info, &"".into())).collect::<NodeRows>();
+    call.in_background(move || Answer::own(&rows())).await
+}
+
 pub(super) async fn faults(call: &mut RestCall) -> Result<Answer, Problem> {
-    let question = ListNodes {
-        names: call.whole_parameters("nodes").last().unwrap_or_default().to_owned(),
-        ..ListNodes::default()
-    };
-    let Reply::Nodes(list) = call.ask(Body::ListNodes(question), "Unable to query nodes").await? else {
-        return Err(unexpected());
-    };
-    Ok(Answer::own(&NodeFaults::of(&list)))
+    Ok(Answer::own(&NodeFaults::of(&named(call, false).await?)))
+}
+
+async fn named(call: &RestCall, with_gpus: bool) -> Result<NodeList, Problem> {
+    let names = call.whole_parameters("nodes").last().unwrap_or_default().to_owned();
+    let question = ListNodes { names, with_gpus, ..ListNodes::default() };
+    match call.ask(Body::ListNodes(question), "Unable to query nodes").await? {
+        Reply::Nodes(list) => Ok(list),
+        _ => Err(unexpected()),
+    }
 }
 
 /// The operator's word that a lost node is off.

@@ -1,22 +1,28 @@
 //! The operations below `/muster/v1`.
 
 use muster_fields::own::draft::{Merged, OldDraft};
-use muster_fields::own::{Failures, IdleGpus, JobEfficiency, JobUsage, JobView, Topology, Waste, Why, doctor::Report};
+use muster_fields::own::{
+    AssociationRows, Failures, IdleGpus, JobEfficiency, JobUsage, JobView, NodeRows, QosRows, QueueCounts, ShareRows,
+    Topology, Waste, Why, doctor::Report,
+};
 
 use super::change::Changed;
 use super::{
-    accounts, audit, check, configuration, controllers, doctor, draft, external, job_files, jobs, node_jobs, nodes,
-    queue_history, usage_tree, waste,
+    accounts, audit, check, configuration, controllers, doctor, draft, external, job_files, job_lists, jobs, node_jobs,
+    nodes, queue_history, reservations, usage_tree, waste,
 };
 use crate::rest::operation::{Operation, Parameter, operation};
 
 const LIVE: Parameter = ("live", "true: ask the nodes about the running steps. Only for users who may cancel the job.");
 const UNTIL: Parameter = ("until", "Seconds since the epoch. The default is now.");
-const WASTE: &[Parameter] = &[
-    ("since", "Seconds since the epoch. The default gives 7 days."),
-    UNTIL,
-    ("accounts", "Only jobs of these accounts and their sub-accounts."),
-];
+const ACCOUNTS: Parameter = ("accounts", "Only jobs of these accounts and their sub-accounts.");
+const USERS: Parameter = ("users", "Only jobs of these users.");
+const PARTITIONS: Parameter = ("partitions", "Only jobs in one of these partitions.");
+const QOS: Parameter = ("qos", "Only jobs with one of these QOS.");
+const ON_NODES: Parameter = ("nodes", "Only jobs on a node of this host list.");
+const SEARCH: Parameter = ("search", "Only jobs with this id, or with this text in their name.");
+const NODES: Parameter = ("nodes", "A host list. Without it: all nodes.");
+const WASTE: &[Parameter] = &[("since", "Seconds since the epoch. The default gives 7 days."), UNTIL, ACCOUNTS];
 
 pub(in crate::rest) static OPERATIONS: &[Operation] = &[
 operation!(GET "muster/status" controllers::status, "Read the status of the controllers").own_answer::<controllers::Controllers>().list("replicas"),
@@ -27,6 +33,52 @@ operation!(GET "muster/doctor" doctor::findings, "Check the cluster as muster do
 operation!(GET "muster/queue-history" queue_history::history, "List the length of the queue during the last day")
     .own_answer::<queue_history::QueueHistory>()
     .list("samples"),
+operation!(GET "muster/queue" job_lists::counts, "Count the jobs that run and wait")
+    .own_answer::<QueueCounts>()
+    .list("reasons"),
+operation!(GET "muster/jobs" job_lists::queue, "List the jobs of the queue, with the values and filters of squeue")
+    .query(&[
+        ("job_id", "Only these jobs."),
+        ("states", "Only jobs in these states."),
+        USERS,
+        ACCOUNTS,
+        PARTITIONS,
+        QOS,
+        ON_NODES,
+        SEARCH,
+    ])
+    .own_answer::<job_lists::JobRows>()
+    .list("jobs"),
+operation!(GET "muster/runs" job_lists::history, "List every run and job of a period, with the values of sacct")
+    .query(&[
+        ("since", "Seconds since the epoch, or a time as sacct takes it. The default gives one day."),
+        UNTIL,
+        USERS,
+        ACCOUNTS,
+        PARTITIONS,
+        QOS,
+        ON_NODES,
+        SEARCH,
+    ])
+    .own_answer::<job_lists::JobRows>()
+    .list("jobs"),
+operation!(GET "muster/nodes" nodes::list, "List the nodes, with their condition and their free GPUs")
+    .query(&[NODES])
+    .own_answer::<NodeRows>()
+    .list("nodes"),
+operation!(GET "muster/associations" accounts::associations, "List the associations, with all their limits")
+    .own_answer::<AssociationRows>()
+    .list("associations"),
+operation!(GET "muster/qos" accounts::qos, "List the QOS, with all their limits")
+    .own_answer::<QosRows>()
+    .list("qos"),
+operation!(GET "muster/shares" accounts::shares, "List the fair shares, with the values of sshare")
+    .query(&[("users", "Only these users.")])
+    .own_answer::<ShareRows>()
+    .list("shares"),
+operation!(DELETE "muster/reservation" reservations::delete, "Delete a reservation")
+    .own_body::<reservations::Named>()
+    .own_answer::<Changed>(),
 operation!(GET "muster/job/{job_id}" jobs::view, "Read a job from the queue and the history, with its tasks, components and attempts")
     .own_answer::<JobView>()
     .list("jobs"),
@@ -63,11 +115,19 @@ operation!(GET "muster/idle-gpus" node_jobs::idle_gpus, "List the GPUs that are 
     .own_answer::<IdleGpus>()
     .list("gpus"),
 operation!(GET "muster/usage/tree" usage_tree::tree, "List the usage of accounts and their users in one period")
-    .query(&[("since", "Seconds since the epoch. The default gives 30 days."), UNTIL, ("tres", "The resource. The default is cpu.")])
+    .query(&[
+        ("since", "Seconds since the epoch. The default gives 30 days."),
+        UNTIL,
+        ("tres", "The resource. The default is cpu."),
+        ("accounts", "Only these accounts and their sub-accounts."),
+    ])
     .own_answer::<usage_tree::UsageTree>()
     .list("rows"),
 operation!(GET "muster/nodes/jobs" node_jobs::holders, "List the jobs that hold resources of nodes")
-    .query(&[("nodes", "A host list. Required.")])
+    .query(&[
+        ("nodes", "A host list. Required."),
+        ("maintenance_start", "Seconds since the epoch: only the jobs that would reach into a maintenance from then."),
+    ])
     .own_answer::<node_jobs::Holders>()
     .list("jobs"),
 operation!(GET "muster/node/{node_name}/events" node_jobs::events, "List the times in which a node was out of service")
@@ -84,14 +144,14 @@ operation!(GET "muster/job/{job_id}/efficiency" jobs::efficiency, "Read what a j
 operation!(GET "muster/external-jobs" external::list, "List the external jobs that were submitted with await_release").own_answer::<external::ExternalJobs>().list("jobs"),
 operation!(POST "muster/external-job/{job_id}/release" external::release, "End an external job, and free its resources").own_body::<external::Release>().own_answer::<Changed>(),
 operation!(GET "muster/limits" accounts::limits, "List the limits of a user, with their use").query(&[("user", "A name. The default is the caller.")]).own_answer::<accounts::UserLimits>().list("limits"),
-operation!(GET "muster/usage" accounts::usage, "List the usage of accounts by hour or day").query(&[
+operation!(GET "muster/usage" accounts::usage, "List the usage of accounts by hour, day or week").query(&[
 ("since", "Seconds since the epoch. The default gives 30 periods, and 100 are the limit."), UNTIL,
-("period", "hour, or day, which is the default."), ("tres", "The resource. The default is cpu."), ("accounts", "Only these accounts.")]).own_answer::<accounts::UsageOverTime>().list("accounts"),
+("period", "hour, week, or day, which is the default."), ("tres", "The resource. The default is cpu."), ("accounts", "Only these accounts.")]).own_answer::<accounts::UsageOverTime>().list("accounts"),
 operation!(GET "muster/audit" audit::list, "List who changed what").query(&[
 ("users", "Only what these users did."), ("job_id", "Only what was done to these jobs."), ("since", "Seconds since the epoch."), UNTIL,
 ("before", "The value of continue_before in the previous page."), ("max_entries", "The size of a page: 100 by default, and never more than 1,000.")]).own_answer::<audit::AuditPage>().list("entries"),
 operation!(GET "muster/faults" nodes::faults, "List the last faults of nodes")
-    .query(&[("nodes", "A host list. Without it: all nodes.")])
+    .query(&[NODES])
     .own_answer::<muster_fields::own::NodeFaults>()
     .list("faults"),
 operation!(GET "muster/fences" nodes::fences, "List the fence operations").query(&[("history", "true: also those that are over.")]).own_answer::<nodes::Fencing>().list("fences"),

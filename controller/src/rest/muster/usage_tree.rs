@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::accounts::report;
 use crate::rest::answer::Answer;
 use crate::rest::call::RestCall;
-use crate::rest::query::{number, wrong};
+use crate::rest::query::{account_names, number, wrong};
 
 /// The period without `since`.
 const PERIOD_S: u64 = 30 * 86_400;
@@ -25,6 +25,8 @@ pub(super) struct UsageTree {
     tracked_tres: Vec<String>,
     since_s: u64,
     until_s: u64,
+    /// The accounts that were asked for.
+    accounts: Vec<String>,
     /// Each account with usage is followed by its users, and then by the accounts below it.
     rows: Vec<UsageRow>,
 }
@@ -48,8 +50,10 @@ pub(super) async fn tree(call: &mut RestCall) -> Result<Answer, Problem> {
         return Err(wrong("since", "Expected a time before \"until\""));
     }
     let report = report(call, since_s, until_s, &tres).await?;
-    let rows = rows(&report, &tres);
-    Ok(Answer::own(&UsageTree { tres, tracked_tres: report.tres, since_s, until_s, rows }))
+    let (accounts, tree) = (account_names(call), AccountTree::of(&report.accounts));
+    let mut rows = rows(&report, &tres);
+    rows.retain(|row| accounts.is_empty() || tree.is_within(&row.account, &accounts));
+    Ok(Answer::own(&UsageTree { tres, tracked_tres: report.tres, since_s, until_s, accounts, rows }))
 }
 
 fn rows(report: &UsageReport, tres: &str) -> Vec<UsageRow> {

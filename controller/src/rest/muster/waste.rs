@@ -10,7 +10,7 @@ use muster_proto::wire::request::Body;
 use super::accounts::account_tree;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
-use crate::rest::query::{number, wrong};
+use crate::rest::query::{account_names, number, wrong};
 
 /// The period without `since`.
 const PERIOD_S: u64 = 7 * 86_400;
@@ -42,6 +42,6 @@ async fn scope(call: &mut RestCall) -> Result<ReportScope, Problem> {
     if since_ms >= until_ms {
         return Err(wrong("since", "Expected a time before \"until\""));
     }
-    let named = call.parameters("accounts").map(str::to_lowercase).collect();
+    let named = account_names(call);
     Ok(ReportScope { tree: account_tree(call).await?, named, period_ms: since_ms..until_ms })
 }

@@ -1,6 +1,6 @@
 //! The runs that a query takes, in their order. Only their keys are kept, because a controller cannot afford their records.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -17,7 +17,7 @@ use crate::rest::history_pages::FAILED;
 const RUNS_MAX: usize = 1_000_000;
 
 /// See the module.
-pub(super) struct FoundRuns {
+pub(in crate::rest) struct FoundRuns {
     pub(super) query: Arc<RunQuery>,
     pub(super) runs: Vec<ListedRun<Match>>,
     /// The encoded records of the arrays that wait. If they were read again, the tasks that have started meanwhile
@@ -43,7 +43,7 @@ struct Matches {
 }
 
 impl FoundRuns {
-    pub(super) async fn of(call: &RestCall, query: RunQuery) -> Result<Self, Problem> {
+    pub(in crate::rest) async fn of(call: &RestCall, query: RunQuery) -> Result<Self, Problem> {
         let mut het_jobs = HetJobIds::default();
         if let Some(question) = query.het_question() {
             het_jobs = call.read_history(first_page(question), het_jobs, |_| Ok(())).await?.sink;
@@ -69,6 +69,15 @@ impl FoundRuns {
         let mut runs = call.in_background(move || runs.into_sorted(duplicates)).await?;
         runs.retain(|run| run.value.has_lines);
         Ok(Self { query, runs, waiting_arrays, _memory: memory })
+    }
+
+    /// These runs, and then the further ones of `other`. The period of this query must contain that of the other.
+    pub(in crate::rest) fn with(mut self, other: Self) -> Self {
+        let known: BTreeSet<RunId> = self.runs.iter().map(|run| run.id).collect();
+        self.runs.extend(other.runs.into_iter().filter(|run| !known.contains(&run.id)));
+        self.waiting_arrays.extend(other.waiting_arrays);
+        self._memory.extend(other._memory);
+        self
     }
 }
 

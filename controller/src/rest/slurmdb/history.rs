@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::errno;
-use muster_fields::records::RunQuery;
+use muster_fields::json::Writer;
+use muster_fields::records::{Run, RunQuery};
 use muster_fields::{Problem, json};
 use muster_proto::durable::JobTarget;
 use muster_proto::wire::read_script::Stored;
@@ -61,8 +62,20 @@ async fn scripts(call: &RestCall, found: &FoundRuns) -> Result<BTreeMap<u64, Str
 }
 
 async fn records(call: &mut RestCall, found: FoundRuns, scripts: BTreeMap<u64, String>) -> Result<Answer, Problem> {
+    warn_if_empty(call, "jobs", found.runs.len());
+    answer_with_runs(call, found, scripts, json::fetched_runs).await
+}
+
+/// Writes so many runs, whose records it reads through the function that it gets.
+type WriteRuns = fn(&mut Writer<'_>, usize, &mut dyn FnMut(&[usize]) -> Result<Vec<Run>, String>);
+
+pub(in crate::rest) async fn answer_with_runs(
+    call: &RestCall,
+    found: FoundRuns,
+    scripts: BTreeMap<u64, String>,
+    write: WriteRuns,
+) -> Result<Answer, Problem> {
     let count = found.runs.len();
-    warn_if_empty(call, "jobs", count);
     let mut reader = RunReader::new(call, found, scripts);
     // A short answer is written at once, by a thread that cannot wait for records.
     if (1..=SHORT_RECORDS_MAX).contains(&count) {
@@ -79,5 +92,5 @@ async fn records(call: &mut RestCall, found: FoundRuns, scripts: BTreeMap<u64, S
         reader.lines(positions[0])
     };
     let cause = |problem: Problem| format!("{}: {}", problem.note.description, problem.note.source);
-    Ok(Answer::list(size, move |out| json::fetched_runs(out, count, &mut |positions| read(positions).map_err(cause))))
+    Ok(Answer::list(size, move |out| write(out, count, &mut |positions| read(positions).map_err(cause))))
 }

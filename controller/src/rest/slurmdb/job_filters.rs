@@ -109,7 +109,7 @@ fn filter(call: &RestCall, qos: Vec<String>) -> Result<RunFilter, Problem> {
     let lower = |key| call.parameters(key).map(str::to_lowercase).collect();
     let numbers = |key| parsed(call, key, "a number", |word| word.parse().ok());
     let nodes = Some(joined(call, "node")).filter(|list| !list.is_empty()).map(|list| hostlist::parse(&list));
-    let nodes = nodes.transpose().map_err(|_| wrong("node", "Expected a host list"))?.unwrap_or_default();
+    let nodes = nodes.transpose().map_err(|_| wrong("node", "Expected a host list"))?.into_iter().flatten().collect();
     let mut flags = Vec::new();
     for (key, name) in START_FLAGS {
         flags.extend(call.flag(key)?.then(|| name.to_owned()));
@@ -128,7 +128,7 @@ fn filter(call: &RestCall, qos: Vec<String>) -> Result<RunFilter, Problem> {
     })
 }
 
-pub(super) fn time_ms(call: &RestCall, key: &str) -> Result<Option<u64>, Problem> {
+pub(in crate::rest) fn time_ms(call: &RestCall, key: &str) -> Result<Option<u64>, Problem> {
     let time_ms = |text: &str| match text.parse::<u32>() {
         Ok(seconds) => Some(u64::from(seconds) * 1_000),
         Err(_) => past_ms(text, call.now_ms(), &time_zone()),

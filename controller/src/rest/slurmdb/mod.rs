@@ -18,4 +18,7 @@ mod source;
 mod table;
 mod usage;
 
+pub(super) use found_runs::FoundRuns;
+pub(super) use history::answer_with_runs;
+pub(super) use job_filters::time_ms;
 pub(super) use table::OPERATIONS;

@@ -72,6 +72,15 @@ impl GresRequest {
         sum(true).max(sum(false))
     }
 
+    /// As an item of `--tres-per-task`: `gres/gpu:a100=2`.
+    #[must_use]
+    pub fn as_tres(&self) -> String {
+        match &self.kind {
+            Some(kind) => format!("gres/{}:{kind}={}", self.name, self.count),
+            None => format!("gres/{}={}", self.name, self.count),
+        }
+    }
+
     /// `--gpus=2`, `--gpus-per-node=a100:2,v100:1`: the name is `gpu`.
     pub fn parse_gpus(text: &str) -> Result<Vec<Self>, GresError> {
         parse_items(text, |item| {

@@ -13,6 +13,7 @@ mod configuration;
 mod database;
 mod document;
 mod history;
+mod job_rows;
 mod layout;
 mod lists;
 mod object;
@@ -30,6 +31,7 @@ pub use database::{
 };
 pub use document::{Document, Origin, VERSIONS, Version};
 pub use history::{fetched_runs, runs, streamed_runs};
+pub use job_rows::{job_rows_schema, past_rows, queued_rows};
 pub use layout::resource_layout;
 pub use lists::{
     ControllerPing, SINFO_FORMAT, changes, job_states, jobs, licenses, lines, nodes, packed_jobs, partitions, pings,

@@ -10,6 +10,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::job_records::JobRecords;
+use super::job_rows::all_gpus;
 use crate::records::Job;
 use crate::request::ranges;
 
@@ -49,6 +50,10 @@ struct Facts {
     planned_nodes: String,
     requested: String,
     allocated: String,
+    /// What it has or had, or else what it requests. `AccountingStorageTRES` need not name them.
+    gpus: u64,
+    /// As `squeue` prints it for `%b`.
+    gres_per_node: String,
     constraints: String,
     dependency: String,
     licenses: String,
@@ -123,6 +128,8 @@ fn facts(job: &Job, is_array: bool) -> Facts {
         planned_nodes: if job.is_pending() { job.row.estimated_nodes.clone() } else { String::new() },
         requested: info.requested.as_ref().map(|it| it.tres.clone()).unwrap_or_default(),
         allocated: unless_array(if job.is_placed() { &info.tres } else { "" }),
+        gpus: all_gpus(job),
+        gres_per_node: job.spec.request.tres_per_node.replace("gres:", "gres/"),
         constraints: spec.request.features.clone(),
         dependency: if info.dependency.is_empty() { spec.dependency_text.clone() } else { info.dependency.clone() },
         licenses: spec.request.licenses.clone(),

@@ -2,12 +2,24 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use muster_dialect::qos::QosFlag;
 use muster_proto::durable::{AssociationRow, Limit, LimitKind as Kind, QosRow};
 use muster_proto::wire::{AccountingList, PartitionInfo};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 /// A limit that is set. Times are minutes, and memory is MiB.
+#[derive(Serialize, JsonSchema)]
+pub(super) struct SetLimit {
+    /// As sacctmgr takes it.
+    name: &'static str,
+    tres: Option<String>,
+    limit: u64,
+    /// True: it is a percentage of the cluster or partition, because its QOS has the flag Relative.
+    is_percent: bool,
+}
+
+/// A limit with the jobs that count against it.
 #[derive(Serialize, JsonSchema)]
 pub struct UserLimit {
     /// The account whose jobs count; null: all accounts.
@@ -18,10 +30,8 @@ pub struct UserLimit {
     partition: Option<String>,
     /// The QOS that has the limit; null: an association has it.
     qos: Option<String>,
-    /// As sacctmgr takes it.
-    name: &'static str,
-    tres: Option<String>,
-    limit: u64,
+    #[serde(flatten)]
+    set: SetLimit,
     /// Whether it holds for each job by itself.
     per_job: bool,
     /// Null: it holds for each job, or PrivateData may hide the use.
@@ -46,6 +56,7 @@ struct Holder<'a> {
     account: &'a str,
     user: &'a str,
     partition: &'a str,
+    is_relative: bool,
 }
 
 /// Who shares a limit, and the kind under which its use is counted.
@@ -79,14 +90,12 @@ impl LimitSources<'_> {
 
     fn of_association(&self, row: &AssociationRow, in_force: &[Limit]) -> Vec<UserLimit> {
         let AssociationRow { association, account, user, partition, .. } = row;
-        let holder = Holder { association: *association, qos: "", account, user, partition };
-        let is_shared = |limit: &&Limit| matches!(describe(limit.kind()).1, Scope::Group(_));
-        let limits = row.limits.iter().filter(is_shared).chain(in_force.iter().filter(|it| !is_shared(it)));
-        limits.map(|limit| self.with_use(limit, holder)).collect()
+        let holder = Holder { association: *association, account, user, partition, ..Holder::default() };
+        limits_of_association(row, in_force).map(|limit| self.with_use(limit, holder)).collect()
     }
 
     fn of_qos(&self, row: &QosRow, accounts: &BTreeSet<&str>) -> Vec<UserLimit> {
-        let all = Holder { qos: &row.name, ..Holder::default() };
+        let all = Holder { qos: &row.name, is_relative: is_relative(row), ..Holder::default() };
         let each = |limit: &Limit| match describe(limit.kind()).1 {
             Scope::Group(_) | Scope::Job => vec![self.with_use(limit, all)],
             Scope::User(_) => vec![self.with_use(limit, Holder { user: self.user, ..all })],
@@ -98,16 +107,15 @@ impl LimitSources<'_> {
     }
 
     fn with_use(&self, limit: &Limit, holder: Holder<'_>) -> UserLimit {
-        let (name, scope) = describe(limit.kind());
+        let (_, scope) = describe(limit.kind());
         let used = match scope {
             Scope::Group(kind) | Scope::User(kind) | Scope::Account(kind) => self.used(holder, kind, &limit.tres),
             Scope::Job => None,
         };
-        let [account, user, partition, qos, tres] =
-            [holder.account, holder.user, holder.partition, holder.qos, &limit.tres]
-                .map(|name| (!name.is_empty()).then(|| name.to_owned()));
+        let [account, user, partition, qos] = [holder.account, holder.user, holder.partition, holder.qos]
+            .map(|name| (!name.is_empty()).then(|| name.to_owned()));
         let per_job = matches!(scope, Scope::Job);
-        UserLimit { account, user, partition, qos, name, tres, limit: limit.value, per_job, used }
+        UserLimit { account, user, partition, qos, set: SetLimit::of(limit, holder.is_relative), per_job, used }
     }
 
     fn used(&self, holder: Holder<'_>, kind: Kind, tres: &str) -> Option<u64> {
@@ -120,6 +128,28 @@ impl LimitSources<'_> {
         let used = found.used.iter().find(|it| it.kind() == kind && it.tres == tres).map_or(0, |it| it.value);
         Some(if kind == Kind::GrpWall { used / 60 } else { used })
     }
+}
+
+impl SetLimit {
+    pub(super) fn of(limit: &Limit, is_relative: bool) -> Self {
+        let tres = (!limit.tres.is_empty()).then(|| limit.tres.clone());
+        let is_percent = is_relative && tres.is_some();
+        let value = if is_percent { limit.value.min(100) } else { limit.value };
+        Self { name: describe(limit.kind()).0, tres, limit: value, is_percent }
+    }
+}
+
+/// The limits that an association shares with those below it are its own. The others may be inherited.
+pub(super) fn limits_of_association<'a>(
+    row: &'a AssociationRow,
+    in_force: &'a [Limit],
+) -> impl Iterator<Item = &'a Limit> {
+    let is_shared = |limit: &&Limit| matches!(describe(limit.kind()).1, Scope::Group(_));
+    row.limits.iter().filter(is_shared).chain(in_force.iter().filter(move |it| !is_shared(it)))
+}
+
+pub(super) fn is_relative(row: &QosRow) -> bool {
+    row.flags.iter().any(|flag| QosFlag::parse(flag) == Some(QosFlag::Relative))
 }
 
 fn describe(kind: Kind) -> (&'static str, Scope) {

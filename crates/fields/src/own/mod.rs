@@ -2,6 +2,7 @@
 //!
 //! The names of their fields are released keys. Their comments become the descriptions of the OpenAPI document.
 
+mod account_rows;
 mod account_tree;
 mod advice;
 mod alerts;
@@ -19,17 +20,21 @@ mod idle_gpus;
 mod idle_parts;
 mod job_efficiency;
 mod job_records;
+mod job_rows;
 mod job_usage;
 mod job_view;
 mod limits;
 pub mod links;
 mod live_use;
+mod maintenance;
 mod measured;
 mod mentions;
 mod node_faults;
 pub mod node_findings;
+mod node_rows;
 mod outage;
 mod output_file;
+mod queue_counts;
 mod remarks;
 mod report_scope;
 mod status;
@@ -41,6 +46,7 @@ mod waste;
 mod why;
 mod why_ended;
 
+pub use account_rows::{AssociationRows, QosRows, ShareRows};
 pub use account_tree::AccountTree;
 pub use advice::{NextRun, advise};
 pub use audit::{AuditEntry, why_refused};
@@ -53,13 +59,18 @@ pub use idle_gpus::{IdleGpuRow, IdleGpus, UnknownGpus};
 pub use idle_parts::{IdleGpusOfNode, IdleParts};
 pub use job_efficiency::JobEfficiency;
 pub use job_records::JobRecords;
+pub(crate) use job_rows::JOB_COLUMNS;
+pub use job_rows::RowContext;
 pub use job_usage::JobUsage;
 pub use job_view::JobView;
 pub use limits::{LimitSources, UserLimit};
+pub use maintenance::{Maintenance, Maintenances};
 pub use mentions::Mentions;
 pub use node_faults::NodeFaults;
+pub use node_rows::NodeRows;
 pub use outage::{end_of_lease, running_jobs_without_leader};
 pub use output_file::OutputFile;
+pub use queue_counts::QueueCounts;
 pub use remarks::{NO_LEADER, Remark};
 pub use report_scope::ReportScope;
 pub use status::{Answer, ControllerAnswer, QUIET_MS, Replica, Status, tell_problems};

@@ -1,6 +1,7 @@
 //! Why a job waits or has failed: the answer of the scheduler, joined with what the job's records say.
 
 use muster_dialect::state::JobState;
+use muster_proto::wire::fewer_gpus::Per;
 use muster_proto::wire::{JobChange, JobWhy, Mention, mention::Kind};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -50,6 +51,10 @@ struct Change {
     nodes: Option<u32>,
     tasks: Option<u32>,
     partition: Option<String>,
+    /// This and the next two: all GRES of the job, of each node or of each task, with fewer GPUs.
+    tres_per_job: Option<String>,
+    tres_per_node: Option<String>,
+    tres_per_task: Option<String>,
 }
 
 impl From<JobWhy> for Why {
@@ -81,7 +86,11 @@ impl From<Mention> for Mentioned {
 impl From<JobChange> for Change {
     fn from(change: JobChange) -> Self {
         let given = |number: u32| (number != 0).then_some(number);
+        let gres = |per: Per| change.gpus.as_ref().filter(|it| it.per() == per).map(|it| it.list.clone());
         Self {
+            tres_per_job: gres(Per::Job),
+            tres_per_node: gres(Per::Node),
+            tres_per_task: gres(Per::Task),
             time_limit_minutes: given(change.time_limit_minutes),
             nodes: given(change.nodes),
             tasks: given(change.tasks),

@@ -1,5 +1,6 @@
 //! Filters for jobs that the request to the cluster does not have.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use muster_dialect::hostlist;
@@ -14,11 +15,13 @@ use super::job_values::{requested_licenses, requested_qos};
 pub struct JobFilter {
     pub accounts: Vec<String>,
     pub names: Vec<String>,
+    /// A part of the name, in small letters. Any case matches.
+    pub name_part: String,
     pub partitions: Vec<String>,
     pub qos: Vec<String>,
     pub licenses: Vec<String>,
     pub reservations: Vec<String>,
-    pub nodes: Vec<String>,
+    pub nodes: BTreeSet<String>,
     pub states: Vec<StateFilter>,
     /// `--notme`
     pub not_of_user: Option<u32>,
@@ -40,6 +43,7 @@ impl JobFilter {
         let on_a_node = || hostlist::parse(&job.info.nodes).unwrap_or_default().iter().any(|n| self.nodes.contains(n));
         in_any_case(&self.accounts, &job.spec.policy.account)
             && one_of(&self.names, [job.spec.name.as_str()])
+            && (self.name_part.is_empty() || job.spec.name.to_lowercase().contains(&self.name_part))
             && one_of(&self.partitions, job.info.effective_partition.split(','))
             && listed_qos(job).split(',').any(|name| in_any_case(&self.qos, name))
             && one_of(&self.reservations, job.reservations().split(','))

@@ -16,7 +16,7 @@ impl RunFilter {
         let of_job = JobFilter {
             qos: conditions.qos,
             reservations: conditions.reservations,
-            nodes: hostlist::parse(&conditions.nodes).unwrap_or_default(),
+            nodes: hostlist::parse(&conditions.nodes).unwrap_or_default().into_iter().collect(),
             ..JobFilter::default()
         };
         Self {
@@ -40,7 +40,7 @@ impl RunFilter {
     pub(super) fn conditions(&self) -> Option<Box<RunConditions>> {
         let conditions = RunConditions {
             states: self.states.iter().map(|state| state_word(*state).to_owned()).collect(),
-            nodes: hostlist::fold(&self.of_job.nodes),
+            nodes: hostlist::fold_sorted(&Vec::from_iter(&self.of_job.nodes)),
             qos: self.of_job.qos.clone(),
             reservations: self.of_job.reservations.clone(),
             reservation_ids: self.reservation_ids.clone(),
@@ -86,7 +86,7 @@ mod tests {
         let texts = |text: &str| vec![text.to_owned()];
         let conditions = RunConditions {
             states: SQUEUE_STATES.split(',').chain(["ALL"]).map(str::to_owned).collect(),
-            nodes: "n[1-3],gpu07".to_owned(),
+            nodes: "gpu07,n[1-3]".to_owned(),
             qos: texts("high"),
             reservations: texts("course"),
             reservation_ids: vec![1],

@@ -38,6 +38,8 @@ pub struct RunQuery {
     pub needs_no_steps: bool,
     /// `-D`: earlier runs of requeued jobs too, and older jobs with the same id.
     pub duplicates: bool,
+    /// A question by time also lists the jobs that were never eligible, which sacct shows only by their id.
+    pub with_ineligible: bool,
     /// `--whole-hetjob`. With `false` an id means only one component; with `true` any component means all.
     pub whole_het_jobs: Option<bool>,
 }
@@ -89,7 +91,7 @@ impl RunQuery {
             max_rows: 0,
             duplicates: self.duplicates,
             by_size: true,
-            only_eligible: self.jobs.is_empty() && self.filter.states.is_empty(),
+            only_eligible: self.jobs.is_empty() && self.filter.states.is_empty() && !self.with_ineligible,
             packed: false,
             page: None,
             conditions: self.filter.conditions(),
@@ -116,7 +118,7 @@ impl RunQuery {
         let period_ms = period_ms(self.start_ms, self.end_ms);
         let names_it = |id: &JobSpec| id.job.saturating_add(id.het.unwrap_or(0)) == job.row.job_id;
         let is_wanted = match self.jobs.is_empty() {
-            true => is_listed_by_time(job, &period_ms, !self.filter.states.is_empty()),
+            true => self.with_ineligible || is_listed_by_time(job, &period_ms, !self.filter.states.is_empty()),
             false => self.whole_het_jobs != Some(false) || job.row.het_job_id == 0 || self.jobs.iter().any(names_it),
         };
         is_wanted && self.filter.takes(job, &period_ms)

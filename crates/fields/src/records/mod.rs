@@ -56,6 +56,7 @@ pub use reserved_time::ReservationRecord;
 pub use reused_ids::{Submission, keep_newest_of_each_id};
 pub use run_list::{ListedRun, RunList, keep_last_runs};
 pub use running_step::{RUNNING_STEPS, RunningStep, running_step_columns};
+pub(crate) use share::raw_shares;
 pub use share::{SHARES, Share, share_columns};
 pub use similar::similar_job;
 pub use step::{STEPS, Step};

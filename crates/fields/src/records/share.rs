@@ -70,7 +70,7 @@ pub const SHARES: &[Field<Share>] = &[
     field("NormShares", 11, |s| fraction(s.info.norm_shares)),
     field("NormUsage", 11, |s| fraction(s.info.norm_usage)),
     field("Partition", 12, |s| text(&s.info.partition)),
-    field("RawShares", 10, raw_shares),
+    field("RawShares", 10, |s| made(raw_shares(&s.info))),
     field("RawUsage", 11, |s| number(s.info.raw_usage)),
     field("TRESRunMins", 30, |s| text(&s.info.running_minutes)),
     field("User", 10, |s| text(&s.info.user)),
@@ -82,11 +82,11 @@ fn account(share: &Share) -> Value<'_> {
 }
 
 /// The account `root` has none.
-fn raw_shares(share: &Share) -> Value<'_> {
-    match share.info.shares {
-        _ if share.info.account == "root" && share.info.user.is_empty() => Value::Absent,
-        PARENT => Value::Text("parent".into()),
-        shares => number(shares),
+pub(crate) fn raw_shares(info: &ShareInfo) -> String {
+    match info.shares {
+        _ if info.account == "root" && info.user.is_empty() => String::new(),
+        PARENT => "parent".to_owned(),
+        shares => shares.to_string(),
     }
 }
 

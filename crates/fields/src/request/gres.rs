@@ -48,10 +48,14 @@ pub(super) const FIELDS: &[RequestField] = &[
     option(ALL, Opt::long("tres-per-task", Required).about("list", "resources for each task"))
         .json("tres_per_task", JsonForm::Tres)
         .variables(&["SBATCH_TRES_PER_TASK", "SALLOC_TRES_PER_TASK", "SLURM_TRES_PER_TASK"])
-        .parsed(|job, input| set_per_task(&mut job.request, input)),
+        .parsed(|job, input| set_per_task(&mut job.request, input))
+        .update_with(&["TresPerT[ask]"], update_per_task),
     RequestField::without_option()
         .json("tres_per_job", JsonForm::Tres)
-        .parsed(|job, input| set_list(&mut job.request.tres_per_job, input)),
+        .parsed(|job, input| set_list(&mut job.request.tres_per_job, input))
+        .update_with(&["TresPerJ[ob]"], |update, input| {
+            put(update, JobField::TresPerJob, valid_list(input.text()), |job, list| job.request.tres_per_job = list)
+        }),
     RequestField::without_option()
         .json("tres_per_socket", JsonForm::Tres)
         .parsed(|job, input| set_list(&mut job.request.tres_per_socket, input)),
@@ -92,17 +96,30 @@ fn set_per_task(request: &mut Request, input: &Input<'_>) -> Result<(), OptionEr
 
 /// What each task has, as `--tres-per-task` takes it. `gres`: as it is stored.
 pub fn tres_per_task(cpus: Option<u32>, gres: &str) -> String {
-    let item = |item: GresRequest| match item.kind {
-        Some(kind) => format!("gres/{}:{kind}={}", item.name, item.count),
-        None => format!("gres/{}={}", item.name, item.count),
-    };
-    let others = GresRequest::parse_list(gres).unwrap_or_default().into_iter().filter(|it| it.count != 0).map(item);
+    let others =
+        GresRequest::parse_list(gres).unwrap_or_default().into_iter().filter(|it| it.count != 0).map(|it| it.as_tres());
     cpus.map(|cpus| format!("cpu={cpus}")).into_iter().chain(others).collect::<Vec<_>>().join(",")
 }
 
 fn update_list(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
-    let list = GresRequest::parse_list(input.text()).ok().map(|_| as_written(input.text()));
-    put(update, JobField::Gres, list, |job, list| job.request.tres_per_node = list)
+    put(update, JobField::Gres, valid_list(input.text()), |job, list| job.request.tres_per_node = list)
+}
+
+/// As at a submit, `cpu=2` sets the CPUs of a task.
+fn update_per_task(update: &mut UpdateJob, input: &Input<'_>) -> Option<()> {
+    let mut named = Request::default();
+    set_per_task(&mut named, input).ok()?;
+    if named.cpus_per_task_set {
+        update.set(JobField::CpusPerTask, |job| job.request.cpus_per_task = named.cpus_per_task);
+        if named.tres_per_task.is_empty() {
+            return Some(());
+        }
+    }
+    put(update, JobField::TresPerTask, valid_list(&named.tres_per_task), |job, list| job.request.tres_per_task = list)
+}
+
+fn valid_list(text: &str) -> Option<String> {
+    GresRequest::parse_list(text).ok().map(|_| as_written(text))
 }
 
 /// `gres:gpu,gres:shard:4`, as it is stored.

@@ -62,6 +62,14 @@ impl JobDescription {
         self.update.is_none()
     }
 
+    /// A filter adds no count of GPUs to an update, because an owner may only lower it.
+    fn ignores(&self, field: JobField) -> bool {
+        self.update.as_ref().is_some_and(|update| {
+            let is_of_gpus = matches!(field, JobField::TresPerJob | JobField::TresPerTask);
+            field == JobField::Unspecified || (is_of_gpus && update.fields().all(|named| named != field))
+        })
+    }
+
     /// Whether it asks for a time without limit.
     pub fn is_unlimited(&self) -> bool {
         self.fields().any(|field| field == ("time_limit", Integer(INFINITE)))
@@ -86,7 +94,7 @@ impl JobDescription {
             number.map(|it| if it < 0.0 { (it as i64).cast_unsigned() } else { it as u64 }).filter(|_| !is_unset);
         let is_set = match row.set {
             _ if old == *value && old != ScriptValue::Nil => return Ok(()),
-            _ if !self.is_new() && row.field == JobField::Unspecified => return Err(WriteError::Ignored),
+            _ if self.ignores(row.field) => return Err(WriteError::Ignored),
             Setter::ReadOnly if name == "max_cpus" && number.is_some() => {
                 self.max_cpus = whole;
                 Some(!is_unset)

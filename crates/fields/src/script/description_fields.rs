@@ -152,9 +152,9 @@ static OTHERS: &[DescriptionField] = &[
 
     devices!("gres", Gres, tres_per_node),
     devices!("tres_per_node", Gres, tres_per_node),
-    devices!("tres_per_job", Unspecified, tres_per_job),
+    devices!("tres_per_job", TresPerJob, tres_per_job),
     devices!("tres_per_socket", Unspecified, tres_per_socket),
-    text!("tres_per_task", Unspecified, per_task, set_per_task),
+    text!("tres_per_task", TresPerTask, per_task, set_per_task),
     text!("cpus_per_tres", Unspecified, |j| labelled("gres/gpu:", count(j.request.options().cpus_per_gpu).as_text()),
         |j, it| put(&mut j.request.options_mut().cpus_per_gpu, per_gpu(it)?)),
     text!("mem_per_tres", Unspecified, |j| labelled("gres/gpu:", count(j.request.mem_per_gres_mib).as_text()), set_memory_per_gpu),

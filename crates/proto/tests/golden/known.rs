@@ -66,7 +66,7 @@ known! {
     wire {
         ConfirmedAttempt FrozenAttempt LeaseTerms NodeFinding
         CallFenceAgents FenceResult MonotonicTime
-        Knock Knocked QuietTime FilePart JobChange Mention ReadFilePart ReadProfile
+        Knock Knocked QuietTime FewerGpus FilePart GpuCounts JobChange Mention ReadFilePart ReadProfile
         AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         Advice KeySample KeyTest
         JobUse LiveUse MeasureJobs NodeMeasures AttemptGpus IdleGpu IdleGpuList ListIdleGpus

@@ -281,3 +281,36 @@ fn the_memory_of_a_running_job_only_becomes_less_and_only_with_an_extern_step() 
         assert_eq!(scene.cluster.nodes.get(0).unwrap().allocated_mem_mib(), after);
     }
 }
+
+#[test]
+fn from_level_15_an_owner_can_lower_the_gpus_of_a_job_and_of_its_tasks() {
+    type List = fn(&mut JobSpec) -> &mut String;
+    let lists: [(JobField, List); 2] = [
+        (JobField::TresPerJob, |spec| &mut spec.request.tres_per_job),
+        (JobField::TresPerTask, |spec| &mut spec.request.tres_per_task),
+    ];
+    for (field, list) in lists {
+        let mut scene = Scene::up_at(14, CONF);
+        let sluid =
+            scene.submit(changed(small(), |spec| (spec.request.ntasks, *list(spec)) = (1, "gres:gpu:2".into())));
+        let set = |scene: &mut Scene, user, count| {
+            let mut update = UpdateJob::of(JobTarget { sluid, ..Default::default() });
+            update.set(field, |spec| *list(spec) = format!("gres:gpu:{count}"));
+            let is_done = matches!(scene.client(user, Body::UpdateJob(update)), Outcome::Done(_));
+            (is_done, list(&mut scene.job(sluid).spec().clone()).replace("gres:gpu:", ""))
+        };
+        assert_eq!(set(&mut scene, 0, 1), (false, "2".into()));
+        scene.raise_level();
+        assert_eq!(set(&mut scene, ALICE, 1), (true, "1".into()));
+        assert_eq!(set(&mut scene, ALICE, 2), (false, "1".into()));
+        assert_eq!(set(&mut scene, 0, 2), (true, "2".into()));
+    }
+}
+
+#[test]
+fn a_job_keeps_a_gpu_for_each_node() {
+    let mut scene = Scene::up();
+    let sluid = scene.submit(changed(on_nodes(2), |spec| spec.request.tres_per_job = "gres:gpu:2".into()));
+    let one: Change = |update| update.set(JobField::TresPerJob, |spec| spec.request.tres_per_job = "gres:gpu:1".into());
+    assert!(matches!(change(&mut scene, sluid, one), Outcome::Rejected(_)));
+}

@@ -201,10 +201,18 @@ fn a_reservation_without_a_name_is_called_after_its_first_user_or_account() {
     assert_eq!((scene.parts("alice_2"), scene.row("alice_2").partition.as_str()), (vec![(1, 0)], "debug"));
     let of_account = PutReservation { users: None, accounts: names(&[("pa", 0)]), ..counted.clone() };
     assert_eq!(scene.put(of_account), Ok("pa_3".to_owned()));
+}
+
+#[test]
+fn from_level_15_a_reservation_for_more_nodes_than_there_are_is_refused() {
+    let counted = |name, count| PutReservation { nodes: None, node_counts: vec![count], ..on(name, "") };
+    let mut scene = Scene::up_at(14, CONF);
+    scene.reserve(counted("r1", 9));
+    assert_eq!(scene.parts("r1").len(), 4);
     scene.delete("r1");
-    let all = PutReservation { node_counts: vec![9], start_ms: Some(9_000_000), ..counted };
-    assert_eq!(scene.put(all), Ok("alice_4".to_owned()));
-    assert_eq!(scene.parts("alice_4").len(), 4, "more nodes than there are");
+    scene.raise_level();
+    assert_eq!(scene.put(counted("r2", 5)), Err("Requested nodes are busy".to_owned()));
+    scene.reserve(counted("r2", 4));
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use muster_dialect::cpus_per_node;
 use muster_dialect::raw;
 use muster_dialect::step::StepId;
+use muster_dialect::tres::{GPU, GresRequest};
 use muster_dialect::variables::{self, Layout, Node, Step, Variable};
 use muster_model::agent::{AttemptKey, StepKey};
 use muster_proto::durable::{JobKind, JobSpec, Request, StepSpec};
@@ -137,6 +138,7 @@ fn add_batch(env: &mut Environment, launch: &Launch, job: &JobSpec, facts: &Atte
     set_all(env, job_variables::job(job, facts).terms());
     set_all(env, layout.variables());
     drop_outdated(env, &job.request);
+    renew_gpus(env, &job.request);
     set_all(env, requested(&job.request, facts).variables());
 }
 
@@ -151,6 +153,41 @@ fn drop_outdated(env: &mut Environment, request: &Request) {
             .map(|item| if item.starts_with("cpu=") { &cpus } else { item })
             .collect::<Vec<_>>()
             .join(",");
+    }
+}
+
+/// The same for counts of GPUs that `scontrol update` has changed.
+fn renew_gpus(env: &mut Environment, request: &Request) {
+    const PER_TASK: &str = "SLURM_GPUS_PER_TASK";
+    let count = |text: &str| GresRequest::gpus(&GresRequest::parse_gpus(text).unwrap_or_default());
+    let lists = [
+        ("SLURM_GPUS", &request.tres_per_job),
+        ("SLURM_GPUS_PER_NODE", &request.tres_per_node),
+        (PER_TASK, &request.tres_per_task),
+    ];
+    for (name, list) in lists {
+        let Some((old, new)) = env.get(name).map(|old| count(old)).zip(variables::requested_gpus(list)) else {
+            continue;
+        };
+        if old == count(&new) {
+            continue;
+        }
+        if name == PER_TASK {
+            renew_gpus_per_task(env, old, &GresRequest::parse_gpus(&new).unwrap_or_default());
+        }
+        set(env, name, new);
+    }
+}
+
+fn renew_gpus_per_task(env: &mut Environment, old: u64, new: &[GresRequest]) {
+    let binding = |count: u64| format!("gres/{GPU}:per_task:{count}");
+    if let Some(implied) = env.get_mut("SLURM_TRES_BIND").filter(|it| **it == binding(old)) {
+        *implied = binding(GresRequest::gpus(new));
+    }
+    if let Some(list) = env.get_mut("SLURM_TRES_PER_TASK") {
+        let others =
+            list.split(',').filter(|item| item.split([':', '=']).next() != Some("gres/gpu")).map(str::to_owned);
+        *list = Vec::from_iter(others.chain(new.iter().map(GresRequest::as_tres))).join(",");
     }
 }
 

@@ -1,51 +1,37 @@
 // The tree of accounts and users.
 import { useState } from "preact/hooks";
-import { slurmdb } from "../../api/paths";
+import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { type Column, MINOR } from "../../parts/column";
 import { matchesSearch, Search } from "../../parts/filters";
 import { Card, Failure, Heading, Loaded } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
-import { link } from "../../parts/route";
+import { link, parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
-import { limitsOf } from "./limit-text";
+import { limitsText, type SetLimit } from "./limit-text";
 import { shareColumns, useShares } from "./shares";
 
 interface Association {
   id: number;
   account: string;
-  parent_account: string;
+  parent: string;
   user: string;
   partition: string;
   qos: string[];
-  max: object;
+  limits: SetLimit[];
 }
 
 type Branch = Association & { depth: number };
 
-const fields = "id,account,parent_account,user,partition,qos,max";
-const LIMITS = {
-  GrpJobs: "jobs.per.count",
-  GrpSubmit: "jobs.per.submitted",
-  GrpTRES: "tres.total",
-  GrpTRESMins: "tres.group.minutes",
-  GrpTRESRunMins: "tres.group.active",
-  GrpWall: "per.account.wall_clock",
-  MaxJobs: "jobs.active",
-  MaxSubmit: "jobs.total",
-  MaxTRES: "tres.per.job",
-  MaxTRESPerNode: "tres.per.node",
-  MaxTRESMins: "tres.minutes.per.job",
-  MaxWall: "jobs.per.wall_clock",
-};
-
 export function Accounts() {
-  const query = useQuery<{ associations: Association[] }>(slurmdb("associations", { fields }), "seldom");
+  const query = useQuery<{ associations: Association[] }>(muster("associations"), "seldom");
   const shares = useShares();
-  const shareById = new Map(shares.data?.shares.shares.map((share) => [share.id, share]));
-  const [closed, setClosed] = useState<string[]>([]);
+  const shareById = new Map(shares.data?.shares.map((share) => [share.id, share]));
+  const [collapsed, setCollapsed] = useState<string[]>([]);
+  // A search also looks into collapsed accounts.
+  const closed = parameter("search").trim() ? [] : collapsed;
   const toggle = (name: string) =>
-    setClosed(closed.includes(name) ? closed.filter((it) => it !== name) : [...closed, name]);
+    setCollapsed(collapsed.includes(name) ? collapsed.filter((it) => it !== name) : [...collapsed, name]);
   const name = ({ account, user, partition, depth }: Branch) => (
     <span class="branch" style={{ paddingLeft: `${depth}rem` }}>
       {user ? (
@@ -60,10 +46,10 @@ export function Accounts() {
     </span>
   );
   const columns: Column<Branch>[] = [
-    { title: "Account or user", show: name, width: 14 },
+    { title: "Account or user", show: name, width: 11 },
     ...shareColumns((it: Branch) => shareById.get(it.id)),
-    { title: "QOS", show: (it) => it.qos.join(", "), width: 11, ...MINOR },
-    { title: "Limits", show: (it) => limitsOf(it.max, LIMITS), ...MINOR },
+    { title: "QOS", show: (it) => it.qos.join(", "), width: 6, ...MINOR },
+    { title: "Limits", show: (it) => limitsText(it.limits), width: 20, ...MINOR },
   ];
   return (
     <>
@@ -84,7 +70,7 @@ export function Accounts() {
 
 /** The rows in the order of the tree. A search keeps the accounts above what it finds. */
 function tree(all: Association[], closed: string[]): Branch[] {
-  const parentOf = (it: Association) => (it.user ? it.account : it.parent_account);
+  const parentOf = (it: Association) => (it.user ? it.account : it.parent);
   const children = groupBy(all, (it) => [parentOf(it)]);
   const walk = (it: Association, depth: number): Branch[] => {
     const below = it.user ? [] : (children.get(it.account) ?? []).flatMap((child) => walk(child, depth + 1));

@@ -1,12 +1,12 @@
 // What interrupted runs have cost, by cause and by node.
-import { muster } from "../../api/paths";
+import { muster, type Parameters } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { type Column, linked, MINOR, number, text } from "../../parts/column";
 import { Export } from "../../parts/export";
 import { Search } from "../../parts/filters";
 import { count, plural, sum, time } from "../../parts/format";
 import { Card, Heading, Loaded } from "../../parts/layout";
-import { chosenPeriod, PeriodChoice } from "../../parts/period";
+import { chosenPeriod, type Period, PeriodChoice, periodColumns } from "../../parts/period";
 import { link, parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
 
@@ -64,21 +64,26 @@ const CAUSES: Record<string, string> = {
 /** A recovery takes seconds, so less than an hour has more digits. */
 const hours = (value: number | null | undefined) => (value && value < 1 ? value.toFixed(3) : count(value));
 
-function costColumns<T extends Interrupted>(hasGpus: boolean): Column<T>[] {
+function costColumns<T extends Interrupted>(hasGpus: boolean, runsHref: (row: T) => string): Column<T>[] {
+  const unit = hasGpus ? "GPU hours" : "CPU hours";
+  const inHours = { ...MINOR, unit };
   const part = (name: keyof Hours) => (row: T) => (hasGpus ? row.gpu_hours : row.cpu_hours)?.[name] ?? null;
   return [
-    number("Runs", (it) => it.runs),
+    number("Runs", (it) => it.runs, count, {
+      show: (it) => (it.runs ? <a href={runsHref(it)}>{count(it.runs)}</a> : 0),
+    }),
     number("Restarted", (it) => it.restarted_runs, count, MINOR),
-    number(hasGpus ? "GPU hours" : "CPU hours", part("total"), hours),
-    number("To notice", part("to_notice"), hours, MINOR),
-    number("To end", part("to_end"), hours, MINOR),
-    number("Waiting", part("waiting"), hours, MINOR),
-    number("To start", part("to_start"), hours, MINOR),
+    number(unit, part("total"), hours),
+    number("To notice", part("to_notice"), hours, inHours),
+    number("To end", part("to_end"), hours, inHours),
+    number("Waiting", part("waiting"), hours, inHours),
+    number("To start", part("to_start"), hours, inHours),
   ];
 }
 
 export function Failures() {
-  const { since, until, first, last } = chosenPeriod(DEFAULT_DAYS);
+  const period = chosenPeriod(DEFAULT_DAYS);
+  const { since, until } = period;
   const query = useQuery<Report>(muster("waste/failures", { since, until, accounts: parameter("account") }), "seldom");
   return (
     <>
@@ -86,15 +91,18 @@ export function Failures() {
         <Search name="account" label="Account" />
         <PeriodChoice defaultDays={DEFAULT_DAYS} />
       </Heading>
-      <Loaded query={query}>{(report) => <Tables report={report} first={first} last={last} />}</Loaded>
+      <Loaded query={query}>{(report) => <Tables report={report} period={period} />}</Loaded>
     </>
   );
 }
 
-function Tables({ report, first, last }: { report: Report; first: string; last: string }) {
+function Tables({ report, period }: { report: Report; period: Period }) {
+  const { first, last } = period;
+  const runs = (filter: Parameters) =>
+    link("history", { ...filter, account: parameter("account"), days: "dates", from: first, to: last });
   const byCause: Column<CauseRow>[] = [
     text("Cause", (it) => CAUSES[it.cause] ?? it.cause),
-    ...costColumns<CauseRow>(report.has_gpus),
+    ...costColumns<CauseRow>(report.has_gpus, (it) => runs({ fault: it.cause })),
   ];
   const byNode: Column<NodeRow>[] = [
     linked(
@@ -102,23 +110,22 @@ function Tables({ report, first, last }: { report: Report; first: string; last: 
       (it) => it.name,
       (it) => link(["nodes", it.name]),
     ),
-    ...costColumns<NodeRow>(report.has_gpus),
+    ...costColumns<NodeRow>(report.has_gpus, (it) => runs({ fault_node: it.name })),
     number("Hours out", (it) => it.out_of_service_hours, hours),
     text("Last reason", (it) => it.last_reason, MINOR),
   ];
-  const period = `${first}-to-${last}`;
+  const exported = <T,>(name: string, columns: Column<T>[], rows: T[]) => (
+    <Export name={`${name}-${first}-to-${last}`} columns={[...columns, ...periodColumns<T>(period)]} rows={rows} />
+  );
   return (
     <>
       <p class="note grey">
         The hours for which jobs stood still, after runs that were interrupted from {first} to {last}. {remarks(report)}
       </p>
-      <Card title="By cause" aside={<Export name={`causes-${period}`} columns={byCause} rows={() => report.causes} />}>
+      <Card title="By cause" aside={exported("causes", byCause, report.causes)}>
         <Table columns={byCause} rows={report.causes} empty="No run was interrupted in this period." />
       </Card>
-      <Card
-        title="By node"
-        aside={<Export name={`failed-nodes-${period}`} columns={byNode} rows={() => report.nodes} />}
-      >
+      <Card title="By node" aside={exported("failed-nodes", byNode, report.nodes)}>
         <Table columns={byNode} rows={report.nodes} empty="No node is known to have failed in this period." />
       </Card>
     </>

@@ -2,16 +2,18 @@
 import { count, mebibytes, minutes } from "../../parts/format";
 import { hoursOf, resourceName } from "../../parts/resources";
 
-type Limit = number | null | undefined | { type: string; name: string; count: number }[];
-
-/** `paths` says where the API has each limit in `record`. Limits that are not set are left out. */
-export function limitsOf(record: object, paths: Record<string, string>): string {
-  const find = (path: string) =>
-    path.split(".").reduce<unknown>((it, key) => (it as Record<string, unknown> | undefined)?.[key], record);
-  return Object.entries(paths)
-    .flatMap(([name, path]) => describe(name, find(path) as Limit))
-    .join(" · ");
+/** A limit that is set. */
+export interface SetLimit {
+  name: string;
+  tres: string | null;
+  limit: number;
+  is_percent: boolean;
 }
+
+export const limitsText = (limits: SetLimit[]) =>
+  limits.map((it) => `${limitName(it.name, it.tres)}: ${allowed(it)}`).join(" · ");
+export const allowed = ({ name, tres, limit, is_percent }: SetLimit) =>
+  is_percent ? `${limit}%` : amount(name, tres, limit);
 
 /** GrpTRESMins of gres/gpu is "GPU hours in total". */
 export function limitName(limit: string, tres: string | null) {
@@ -33,11 +35,4 @@ function subjectOf(limit: string, tres: string | null) {
   if (limit.includes("Wall")) return "Run time";
   if (limit.includes("Accrue")) return "Jobs that gain priority by age";
   return limit.includes("Submit") ? "Waiting and running jobs" : "Running jobs";
-}
-
-function describe(name: string, limit: Limit): string[] {
-  if (limit == null || limit === Infinity) return [];
-  const text = (tres: string | null, value: number) => `${limitName(name, tres)}: ${amount(name, tres, value)}`;
-  if (typeof limit === "number") return [text(null, limit)];
-  return limit.map((it) => text(it.name ? `${it.type}/${it.name}` : it.type, it.count));
 }

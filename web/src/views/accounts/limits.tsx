@@ -6,12 +6,10 @@ import { type Column, MINOR, text } from "../../parts/column";
 import { Card, Heading, Loaded, Meter } from "../../parts/layout";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
-import { amount, limitName } from "./limit-text";
-import { isOfUser, type Share, shareColumns, useShares } from "./shares";
+import { allowed, amount, limitName, type SetLimit } from "./limit-text";
+import { type Share, shareColumns, useShares } from "./shares";
 
-interface Limit extends Record<"account" | "user" | "partition" | "qos" | "tres", string | null> {
-  name: string;
-  limit: number;
+interface Limit extends SetLimit, Record<"account" | "user" | "partition" | "qos", string | null> {
   per_job: boolean;
   used: number | null;
 }
@@ -22,15 +20,20 @@ function scopeOf({ qos: QOS, account, user, partition }: Limit) {
     .join(", ");
 }
 
-const leftOf = ({ used, limit }: Limit) => (used === null ? null : Math.max(0, limit - used));
-const fullness = ({ used, limit }: Limit) => (limit ? (used ?? 0) / limit : 1);
+/** The use is an amount, so it cannot be compared with a percentage. */
+const comparedUse = ({ used, is_percent }: Limit) => (is_percent ? null : used);
+function leftOf(it: Limit) {
+  const used = comparedUse(it);
+  return used === null ? null : Math.max(0, it.limit - used);
+}
+const fullness = (it: Limit) => (it.limit ? (comparedUse(it) ?? 0) / it.limit : 1);
 const fullestFirst = (limits: Limit[]) => [...limits].sort((a, b) => fullness(b) - fullness(a));
 
-const meter = ({ used, limit, per_job }: Limit) =>
-  per_job ? (
+const meter = (it: Limit) =>
+  it.per_job ? (
     <small>For each job</small>
   ) : (
-    <Meter part={used} whole={limit} tone={(used ?? 0) < limit ? "blue" : "amber"} />
+    <Meter part={comparedUse(it)} whole={it.limit} tone={fullness(it) < 1 ? "blue" : "amber"} />
   );
 
 const LIMIT_COLUMNS: Column<Limit>[] = [
@@ -39,12 +42,12 @@ const LIMIT_COLUMNS: Column<Limit>[] = [
   }),
   text("Set for", scopeOf),
   { title: "Used", show: (it) => amount(it.name, it.tres, it.used), isNumber: true, ...MINOR },
-  { title: "Allowed", show: (it) => amount(it.name, it.tres, it.limit), isNumber: true },
+  { title: "Allowed", show: allowed, isNumber: true },
   { title: "Left", show: (it) => amount(it.name, it.tres, leftOf(it)), isNumber: true },
   { title: "Part used", show: meter, width: 16, ...MINOR },
 ];
 const SHARE_COLUMNS = [
-  text<Share>("Account", (it) => `${it.parent} ${it.partition}`),
+  text<Share>("Account", (it) => `${it.account} ${it.partition}`),
   ...shareColumns((it: Share) => it),
 ];
 
@@ -76,7 +79,7 @@ export function Limits() {
       <Card title="Fair share" aside="A higher factor gives waiting jobs a higher priority">
         <Loaded query={useShares(user)}>
           {({ shares }) => (
-            <Table columns={SHARE_COLUMNS} rows={shares.shares.filter(isOfUser)} empty="This user is in no account." />
+            <Table columns={SHARE_COLUMNS} rows={shares.filter((it) => it.user)} empty="This user is in no account." />
           )}
         </Loaded>
       </Card>

@@ -7,7 +7,7 @@ import { Export } from "../../parts/export";
 import { Search, Select } from "../../parts/filters";
 import { now, sum } from "../../parts/format";
 import { Card, Empty, Heading, Loaded, Meter } from "../../parts/layout";
-import { chosenPeriod, PeriodChoice } from "../../parts/period";
+import { chosenPeriod, PeriodChoice, periodColumns } from "../../parts/period";
 import { hoursOf, isAccounted, resourceName } from "../../parts/resources";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
@@ -32,8 +32,6 @@ interface AccountUsage {
 
 /** The largest account comes first. */
 interface Report {
-  tres: string;
-  tracked_tres: string[];
   starts_s: number[];
   end_s: number;
   accounts: AccountUsage[];
@@ -44,30 +42,45 @@ const DAY_S = 86_400;
 const DEFAULT_DAYS = 30;
 /** The API gives at most 100 periods. */
 const CHART_DAYS_MAX = 98;
-const periodOf = (lengthS: number) => (lengthS > 3 * DAY_S ? "day" : "hour");
+const CHART_S_MAX = 7 * CHART_DAYS_MAX * DAY_S;
+
+function periodOf(lengthS: number) {
+  if (lengthS > CHART_DAYS_MAX * DAY_S) return "week";
+  return lengthS > 3 * DAY_S ? "day" : "hour";
+}
 
 /** Asks nothing without a resource, or for a period that is too long for a chart. */
 export function useUsage(tres: string | undefined, since: number, until?: number) {
   const lengthS = (until ?? now.peek()) - since;
   const path = muster("usage", { since, until, period: periodOf(lengthS), tres });
-  return useQuery<Report>(tres !== undefined && lengthS > 0 && lengthS <= CHART_DAYS_MAX * DAY_S && path, "seldom");
+  return useQuery<Report>(tres !== undefined && lengthS > 0 && lengthS <= CHART_S_MAX && path, "seldom");
 }
 
 export function Usage() {
-  const { since, until, first, last } = chosenPeriod(DEFAULT_DAYS);
+  const period = chosenPeriod(DEFAULT_DAYS);
+  const { since, until, first, last } = period;
   const main = useMainResource();
   const wanted = parameter("tres") || main?.tres;
-  const path = wanted !== undefined && muster("usage/tree", { since, until, tres: wanted });
-  const tree = useQuery<{ tres: string; tracked_tres: string[]; rows: Row[] }>(path, "seldom");
+  const tres = wanted ?? "cpu";
+  const path = wanted !== undefined && muster("usage/tree", { since, until, tres, accounts: parameter("account") });
+  const tree = useQuery<{ accounts: string[]; rows: Row[] }>(path, "seldom");
   const chart = useUsage(wanted, since, until);
-  const { tracked_tres = [], tres = "cpu" } = tree.data ?? {};
   // A link may also name the default.
   const optionOf = (name: string) => (name === main?.tres && name !== parameter("tres") ? "" : name);
-  const rows = below(tree.data?.rows ?? [], parameter("account"));
-  const chosen = parameter("account").toLowerCase();
-  const accounts = chart.data?.accounts.filter((it) => !chosen || it.lineage.includes(chosen)) ?? [];
+  const { rows = [], accounts: chosen = [] } = tree.data ?? {};
+  const accounts = chart.data?.accounts.filter(
+    (it) => !chosen.length || chosen.some((name) => it.lineage.includes(name)),
+  );
+  const top = Math.min(
+    ...chosen.map((name) => rows.find((it) => it.account === name)?.depth ?? Infinity),
+    rows[0]?.depth ?? 0,
+  );
+  const largest = rows.reduce(
+    (most, it) => (it.used_s > most.used_s ? it : most),
+    rows[0] ?? { account: "", used_s: 0 },
+  );
   const name = ({ account, user, depth }: Row) => (
-    <span class="branch" style={{ paddingLeft: `${depth - (rows[0]?.depth ?? 0)}rem` }}>
+    <span class="branch" style={{ paddingLeft: `${depth - top}rem` }}>
       {user ?? <b>{account}</b>}
     </span>
   );
@@ -75,18 +88,13 @@ export function Usage() {
   const columns: Column<Row>[] = [
     { title: "Account or user", show: name },
     { ...used, value: undefined },
-    {
-      title: `Part of ${rows[0]?.account}`,
-      show: (it) => <Meter part={it.used_s} whole={rows[0]?.used_s} />,
-      ...MINOR,
-    },
+    { title: `Part of ${largest.account}`, show: (it) => <Meter part={it.used_s} whole={largest.used_s} />, ...MINOR },
   ];
   const exported: Column<Row>[] = [
     text("Account", (it) => it.account),
     text("User", (it) => it.user),
     { ...used, title: `${used.title}, with sub-accounts` },
-    text("First day", () => first),
-    text("Last day", () => last),
+    ...periodColumns<Row>(period),
   ];
   return (
     <>
@@ -95,34 +103,29 @@ export function Usage() {
         <Select
           name="tres"
           label="Resource"
-          options={tracked_tres.filter(isAccounted).map((name) => [optionOf(name), resourceName(name)])}
+          options={(main?.tracked ?? []).filter(isAccounted).map((name) => [optionOf(name), resourceName(name)])}
         />
         <PeriodChoice defaultDays={DEFAULT_DAYS} />
-        <Export name={`usage-${first}-to-${last}`} columns={exported} rows={() => rows} />
+        <Export name={`usage-${first}-to-${last}`} columns={exported} rows={tree.data?.rows} />
       </Heading>
       {main?.hasUntrackedGpus && <p class="note grey">{UNTRACKED_GPUS}</p>}
       <Budgets />
       <Card title="By account and user" aside={`${first} to ${last}. An account includes its sub-accounts`}>
         <Loaded query={tree}>{() => <Table columns={columns} rows={rows} empty={NO_USAGE} />}</Loaded>
       </Card>
-      {chart.data && accounts.length > 0 && (
-        <Card
-          title={`${hoursOf(chart.data.tres)} per ${periodOf(until - since)}`}
-          aside="An account includes its sub-accounts"
-        >
-          <UsageChart report={{ ...chart.data, accounts }} height={260} />
+      {rows.length > 0 && (
+        <Card title={`${hoursOf(tres)} per ${periodOf(until - since)}`} aside="An account includes its sub-accounts">
+          {until - since > CHART_S_MAX ? (
+            <Empty>The chart shows at most {CHART_DAYS_MAX} weeks. Choose a shorter period.</Empty>
+          ) : (
+            <Loaded query={chart}>
+              {(report) => <UsageChart report={{ ...report, accounts: accounts ?? [] }} height={260} />}
+            </Loaded>
+          )}
         </Card>
       )}
     </>
   );
-}
-
-/** The rows of an account and of all below it. */
-function below(rows: Row[], account: string) {
-  if (!account) return rows;
-  const start = rows.findIndex((it) => !it.user && it.account === account.toLowerCase());
-  const end = rows.findIndex((it, at) => at > start && it.depth <= (rows[start]?.depth ?? 0));
-  return start < 0 ? [] : rows.slice(start, end < 0 ? undefined : end);
 }
 
 const NO_USAGE = "No usage in this period. An hour counts when it is over.";

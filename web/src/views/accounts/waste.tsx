@@ -7,7 +7,7 @@ import { Search, Tabs } from "../../parts/filters";
 import { count } from "../../parts/format";
 import { Card, Heading, Loaded, Meter } from "../../parts/layout";
 import { JobLink } from "../../parts/links";
-import { chosenPeriod, PeriodChoice } from "../../parts/period";
+import { chosenPeriod, PeriodChoice, periodColumns } from "../../parts/period";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
 import { IdleGpus } from "../nodes/idle-gpus";
@@ -35,7 +35,7 @@ const COLUMNS: Column<Row>[] = [
   text("Name", (it) => it.name),
   number("Runs", (it) => it.runs, count, MINOR),
   number("GPU hours", (it) => it.gpu_hours, count, MINOR),
-  number("Measured", (it) => it.measured_gpu_hours, count, MINOR),
+  number("Measured", (it) => it.measured_gpu_hours, count, { ...MINOR, unit: "GPU hours" }),
   number("Idle GPU hours", (it) => it.idle_gpu_hours),
   {
     title: "Idle part",
@@ -50,17 +50,18 @@ const COLUMNS: Column<Row>[] = [
 ];
 
 export function Waste() {
-  const { since, until, first, last } = chosenPeriod(DEFAULT_DAYS);
+  const period = chosenPeriod(DEFAULT_DAYS);
+  const { since, until, first, last } = period;
   const path = muster("waste", { since, until, accounts: parameter("account") });
   const query = useQuery<{ users: Row[]; accounts: Row[] }>(path, "seldom");
-  const rows = (parameter("by") === "account" ? query.data?.accounts : query.data?.users) ?? [];
+  const rows = parameter("by") === "account" ? query.data?.accounts : query.data?.users;
   return (
     <>
       <Heading title="Waste">
         <Search name="account" label="Account" />
         <Tabs name="by" label="Group" options={GROUPS} />
         <PeriodChoice defaultDays={DEFAULT_DAYS} />
-        <Export name={`waste-${first}-to-${last}`} columns={COLUMNS} rows={() => rows} />
+        <Export name={`waste-${first}-to-${last}`} columns={[...COLUMNS, ...periodColumns<Row>(period)]} rows={rows} />
       </Heading>
       <IdleGpus accounts={parameter("account")} />
       <Card
@@ -68,7 +69,7 @@ export function Waste() {
         aside={`Runs that ended from ${first} to ${last}. Sub-accounts are included. A dash means not measured`}
       >
         <Loaded query={query}>
-          {() => <Table columns={COLUMNS} rows={rows} empty="No run has ended in this period." />}
+          {() => <Table columns={COLUMNS} rows={rows ?? []} empty="No run has ended in this period." />}
         </Loaded>
       </Card>
     </>

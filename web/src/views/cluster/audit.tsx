@@ -1,9 +1,11 @@
 // Who changed what.
-import { muster } from "../../api/paths";
+import { request } from "../../api/connection";
+import { muster, type Parameters } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { type Column, date, MINOR, text } from "../../parts/column";
 import { Export } from "../../parts/export";
 import { Search } from "../../parts/filters";
+import { count } from "../../parts/format";
 import { Card, Heading, Loaded } from "../../parts/layout";
 import { parameter, setParameter } from "../../parts/route";
 import { Table } from "../../parts/table";
@@ -20,6 +22,15 @@ interface Entry {
   why: string | null;
 }
 
+interface Page {
+  entries: Entry[];
+  continue_before: number | null;
+}
+
+/** The browser holds all entries until the file is complete. */
+const EXPORTED_MAX = 100_000;
+const PAGE_ENTRIES_MAX = 1_000;
+
 const COLUMNS: Column<Entry>[] = [
   date("Time", (it) => it.time_ms / 1000),
   text("User", (it) => it.user),
@@ -32,13 +43,13 @@ const COLUMNS: Column<Entry>[] = [
 
 export function Audit() {
   const before = parameter("before");
-  const path = muster("audit", { users: parameter("user"), job_id: parameter("job"), before });
-  const query = useQuery<{ entries: Entry[]; continue_before: number | null }>(path, "often");
+  const filters = { users: parameter("user"), job_id: parameter("job").trim() };
+  const query = useQuery<Page>(muster("audit", { ...filters, before }), "often");
   return (
     <>
       <Heading title="Audit">
-        <Search name="user" label="User" />
-        <Search name="job" label="Job id" />
+        <Search name="user" label="User" resets="before" />
+        <Search name="job" label="Job id" resets="before" />
       </Heading>
       <Card>
         <Loaded query={query}>
@@ -54,7 +65,12 @@ export function Audit() {
                     Older
                   </button>
                 </div>
-                <Export name="audit" columns={COLUMNS} rows={() => entries} />
+                <Export
+                  name="audit"
+                  columns={COLUMNS}
+                  rows={() => allEntries(filters)}
+                  command="muster audit --limit all --json"
+                />
               </footer>
             </>
           )}
@@ -62,4 +78,16 @@ export function Audit() {
       </Card>
     </>
   );
+}
+
+async function allEntries(filters: Parameters) {
+  const all: Entry[] = [];
+  for (let before: number | null = 0; before !== null;) {
+    if (all.length >= EXPORTED_MAX) throw new Error(`More than ${count(EXPORTED_MAX)} entries match.`);
+    const path = muster("audit", { ...filters, before, max_entries: PAGE_ENTRIES_MAX });
+    const page: Page = await request<Page>("GET", path);
+    all.push(...page.entries);
+    before = page.continue_before;
+  }
+  return all;
 }

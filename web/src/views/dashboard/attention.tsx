@@ -12,8 +12,8 @@ import { problemsOf, useStatus } from "../cluster/controllers";
 import type { Fencing } from "../cluster/fences";
 import { FAILURES } from "../jobs/job";
 import type { IdleGpuList } from "../nodes/idle-gpus";
-import { conditionOf, CONDITIONS, gpuCount, type Node } from "../nodes/node";
-import { type Census, inState, total } from "./census";
+import { allocatedGpus, CONDITIONS, type Node } from "../nodes/node";
+import type { QueueCounts } from "./counts";
 import type { Ended } from "./ended";
 
 interface Finding {
@@ -26,13 +26,11 @@ interface Finding {
 const REASONS_MAX = 3;
 /** A healthy job may leave its GPUs idle for a shorter time, for example while it loads data. */
 const LONG_IDLE_S = 600;
-/** A job with one of these reasons waits until somebody acts. */
-const STUCK = /NeverSatisfied|BadConstraints|^Invalid|^Partition(Config|\w+Limit)|HoldMaxRequeue|requeued.held/;
 
-export function Attention({ nodes, census, ended }: { nodes?: Node[]; census?: Census; ended: Ended }) {
+export function Attention({ nodes, counts, ended }: { nodes?: Node[]; counts?: QueueCounts; ended: Ended }) {
   const status = useStatus();
   const fences = useQuery<Fencing>(may("manage_cluster") && muster("fences"), "often").data?.fences ?? [];
-  const hasAllocatedGpus = nodes?.some((node) => gpuCount(node.gres_used) > 0) ?? false;
+  const hasAllocatedGpus = nodes?.some((node) => allocatedGpus(node) > 0) ?? false;
   const gpus = useQuery<IdleGpuList>(hasAllocatedGpus && muster("idle-gpus", { limit: 1 }), "samples");
   const findings = [
     ...(status.data ? problemsOf(status.data) : []).map((text): Finding => ({
@@ -45,7 +43,7 @@ export function Attention({ nodes, census, ended }: { nodes?: Node[]; census?: C
     ...lostFindings(nodes ?? []),
     ...nodeFindings(nodes ?? []),
     ...gpuFindings(gpus),
-    ...jobFindings(census ?? []),
+    ...jobFindings(counts?.reasons ?? []),
     ...failureFindings(ended),
   ];
   return (
@@ -62,7 +60,7 @@ export function Attention({ nodes, census, ended }: { nodes?: Node[]; census?: C
           </div>
         ) : (
           nodes &&
-          census &&
+          counts &&
           ended.isLoaded &&
           (!hasAllocatedGpus || gpus.data) && <Empty>Nothing needs attention.</Empty>
         )
@@ -73,9 +71,7 @@ export function Attention({ nodes, census, ended }: { nodes?: Node[]; census?: C
 
 /** A node that is down keeps its jobs until it is proven to be off. */
 function lostFindings(nodes: Node[]): Finding[] {
-  const lost = nodes.filter(
-    ({ state, alloc_cpus }) => alloc_cpus > 0 && state.includes("DOWN") && state.includes("NOT_RESPONDING"),
-  );
+  const lost = nodes.filter((node) => node.is_lost);
   const finding = (who: string, href: string): Finding => ({
     tone: "red",
     kind: "lost",
@@ -88,7 +84,7 @@ function lostFindings(nodes: Node[]): Finding[] {
 }
 
 function nodeFindings(nodes: Node[]): Finding[] {
-  const groups = groupBy(nodes, (node) => [conditionOf(node).name]);
+  const groups = groupBy(nodes, (node) => [node.condition]);
   return CONDITIONS.filter(({ tone }) => tone === "red" || tone === "amber").flatMap(({ name, tone }) => {
     const all = groups.get(name) ?? [];
     const finding = (reason: string, members: Node[]) => {
@@ -124,21 +120,22 @@ function gpuFindings({ data, error }: Query<IdleGpuList>): Finding[] {
   return findings;
 }
 
-function jobFindings(census: Census): Finding[] {
-  const stuck = groupBy(inState(census, "PENDING"), ({ reason }) => (STUCK.test(reason) ? [reason] : []));
-  return [...stuck].map(([reason, jobs]): Finding => ({
-    tone: "amber",
-    kind: "stuck",
-    text: `${plural(total(jobs), "job")}: ${reason}`,
-    href: link("jobs", { reason }),
-  }));
+function jobFindings(reasons: QueueCounts["reasons"]): Finding[] {
+  return reasons
+    .filter((it) => it.stuck_jobs)
+    .map(({ reason, stuck_jobs }): Finding => ({
+      tone: "amber",
+      kind: "stuck",
+      text: `${plural(stuck_jobs, "job")}: ${reason}`,
+      href: link("jobs", { reason }),
+    }));
 }
 
 function failureFindings({ ownFailures, allFailures, error }: Ended): Finding[] {
   if (error) return [{ tone: "grey", kind: "unknown", text: `Failed jobs: ${messageOf(error)}`, href: "#/history" }];
   const finding = (jobs: number, words: string, filters: Record<string, string>): Finding[] => {
     const href = link("history", { state: FAILURES.join("|"), ...filters });
-    return jobs ? [{ tone: "grey", kind: "failed", text: `${plural(jobs, "job")} ${words}`, href }] : [];
+    return jobs ? [{ tone: "grey", kind: "failed", text: `${plural(jobs, "run")} ${words}`, href }] : [];
   };
   return [
     ...finding(ownFailures, "of yours in the last 24 hours", { user: userName() }),

@@ -5,7 +5,7 @@ import { link } from "../../parts/route";
 import { MapLegend, NodeMap, pitchFor } from "../nodes/map";
 import { Allocation, useNodes } from "../nodes/node";
 import { Attention } from "./attention";
-import { countIn, useCensus } from "./census";
+import { useQueueCounts } from "./counts";
 import { useEnded } from "./ended";
 import { InUse } from "./in-use";
 import { Maintenance } from "./maintenance";
@@ -16,12 +16,12 @@ import { QueueChart, Reasons } from "./queue";
 const MAP_SIZE = { areaPx: 95_000, pitchMin: 5 };
 
 export function Dashboard() {
-  const census = useCensus();
+  const counts = useQueueCounts();
   const nodeQuery = useNodes();
   const nodes = nodeQuery.data?.nodes;
-  const ended = useEnded(Boolean(census.path && nodeQuery.path));
-  const tile = (title: string, state: string) => (
-    <Tile title={title} value={count(countIn(census.data, state))} href={link("jobs", { state })} />
+  const ended = useEnded(Boolean(counts.path && nodeQuery.path));
+  const tile = (title: string, state: string, jobs?: number) => (
+    <Tile title={title} value={count(jobs)} href={link("jobs", { state })} />
   );
   return (
     <>
@@ -32,8 +32,8 @@ export function Dashboard() {
       </Heading>
       <Maintenance />
       <div class="tiles">
-        {tile("Running jobs", "RUNNING")}
-        {tile("Pending jobs", "PENDING")}
+        {tile("Running jobs", "RUNNING", counts.data?.running)}
+        {tile("Pending jobs", "PENDING", counts.data?.pending)}
         {nodes && <Allocation nodes={nodes} href="#/nodes" />}
       </div>
       <OwnJobs ended={ended.own} />
@@ -49,17 +49,17 @@ export function Dashboard() {
           </Loaded>
         </Card>
         <Card title="Needs attention">
-          <Attention ended={ended} nodes={nodes} census={census.data} />
+          <Attention ended={ended} nodes={nodes} counts={counts.data} />
         </Card>
         <InUse />
         <Card title="Queue" aside="Last day">
-          <Loaded query={census}>{() => <QueueChart />}</Loaded>
+          <Loaded query={counts}>{() => <QueueChart />}</Loaded>
         </Card>
         <Card title="Partitions">
-          <Partitions nodes={nodes} census={census.data} />
+          <Partitions nodes={nodes} counts={counts.data} />
         </Card>
         <Card title="Why jobs wait">
-          <Loaded query={census}>{(it) => <Reasons census={it} />}</Loaded>
+          <Loaded query={counts}>{(it) => <Reasons counts={it} />}</Loaded>
         </Card>
       </div>
     </>

@@ -12,8 +12,6 @@ export function InUse() {
   const main = useMainResource();
   const wanted = parameter("tres") === "cpu" ? "cpu" : main?.tres;
   const query = useUsage(wanted, Math.floor(now.peek() / 3600 - 48) * 3600);
-  // The old answer stays while a new one loads, and the title has to fit it.
-  const shown = query.data?.tres ?? wanted;
   const aside = (
     <>
       Last two days
@@ -30,7 +28,7 @@ export function InUse() {
     </>
   );
   return (
-    <Card title={shown ? `${resourceName(shown)} in use, by account` : "In use, by account"} aside={aside}>
+    <Card title={wanted ? `${resourceName(wanted)} in use, by account` : "In use, by account"} aside={aside}>
       <Loaded query={query}>{(report) => <UsageChart report={report} />}</Loaded>
       {main?.hasUntrackedGpus && <small>{UNTRACKED_GPUS}</small>}
     </Card>

@@ -2,7 +2,7 @@
 import { duration, now, plural, time } from "../../parts/format";
 import { NodeLinks } from "../../parts/links";
 import { link } from "../../parts/route";
-import { type Reservation, useReservations } from "../nodes/reservations";
+import { isMaintenance, type Reservation, useReservations } from "../nodes/reservations";
 
 /** A longer host list is replaced by the number of its nodes. */
 const LIST_CHARS_MAX = 60;
@@ -10,7 +10,7 @@ const LIST_CHARS_MAX = 60;
 /** Both are shown, so that a long repair of one node does not hide the next maintenance of all. */
 export function Maintenance() {
   const reservations = useReservations().data?.reservations ?? [];
-  const all = reservations.filter((it) => it.flags.includes("MAINT") && it.end_time > now.value);
+  const all = reservations.filter((it) => isMaintenance(it) && it.end_time > now.value);
   const current = all.filter((it) => it.start_time <= now.value).sort((a, b) => b.node_count - a.node_count);
   const coming = all.filter((it) => it.start_time > now.value).sort((a, b) => a.start_time - b.start_time);
   if (!all.length) return null;

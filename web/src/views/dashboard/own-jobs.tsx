@@ -1,38 +1,24 @@
 // The user's newest jobs, from the queue and the history together.
-import { slurm } from "../../api/paths";
+import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { userName } from "../../api/session";
-import type { Column } from "../../parts/column";
 import { Card } from "../../parts/layout";
 import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
-import { PAST_COLUMNS, type PastJob } from "../jobs/history";
 import { COLUMNS, type Job, JOB_FIELDS } from "../jobs/job";
 import { OWN_JOBS_MAX } from "./ended";
 
-const KEYS = ["id", "name", "state", "gpus", "cpus", "start", "where"] as const;
-
-function ownColumn(key: (typeof KEYS)[number]): Column<Job | PastJob> {
-  const [queued, past] = [COLUMNS[key], PAST_COLUMNS[key]];
-  return {
-    ...queued,
-    value: undefined,
-    show: (job) => ("job_state" in job ? (queued.show ?? queued.value)?.(job) : (past.show ?? past.value)?.(job)),
-  };
-}
-
-const WITH_GPUS = KEYS.map(ownColumn);
-const WITHOUT_GPUS = KEYS.filter((key) => key !== "gpus").map(ownColumn);
-const gpusOf = (job: Job | PastJob) =>
-  "job_state" in job ? COLUMNS.gpus.value?.(job) : PAST_COLUMNS.gpus.value?.(job);
+const { id, name, state, gpus, cpus, start, where } = COLUMNS;
+const WITH_GPUS = [id, name, state, gpus, cpus, start, where];
+const WITHOUT_GPUS = WITH_GPUS.filter((column) => column !== gpus);
 
 /** It is left out for a user without jobs. */
-export function OwnJobs({ ended }: { ended: PastJob[] }) {
+export function OwnJobs({ ended }: { ended: Job[] }) {
   const user = userName();
-  const path = slurm("jobs", { filter: `user_name=${user}`, fields: JOB_FIELDS, sort: "-job_id", limit: OWN_JOBS_MAX });
+  const path = muster("jobs", { users: user, fields: JOB_FIELDS, sort: "-job_id", limit: OWN_JOBS_MAX });
   const queued = useQuery<{ jobs: Job[] }>(path, "jobs").data?.jobs ?? [];
-  const gone = ended.filter((job) => !queued.some((it) => it.job_id === job.job_id));
-  const jobs = [...queued, ...gone].sort((a, b) => b.job_id - a.job_id).slice(0, OWN_JOBS_MAX);
+  const newest = [...queued, ...ended].filter((job, at, all) => all.findIndex((it) => it.job_id === job.job_id) === at);
+  const jobs = newest.sort((a, b) => b.job_id - a.job_id).slice(0, OWN_JOBS_MAX);
   if (!jobs.length) return null;
   const links = (
     <>
@@ -41,7 +27,7 @@ export function OwnJobs({ ended }: { ended: PastJob[] }) {
   );
   return (
     <Card title="My newest jobs" aside={links}>
-      <Table columns={jobs.some(gpusOf) ? WITH_GPUS : WITHOUT_GPUS} rows={jobs} empty="" />
+      <Table columns={jobs.some((job) => job.gpus) ? WITH_GPUS : WITHOUT_GPUS} rows={jobs} empty="" />
     </Card>
   );
 }

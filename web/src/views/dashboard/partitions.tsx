@@ -8,7 +8,7 @@ import { groupBy } from "../../parts/lists";
 import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
 import { cpuLoad, freeGpus, gpuLoad, hasGpus, type Load, type Node } from "../nodes/node";
-import { type Census, countIn } from "./census";
+import type { QueueCounts } from "./counts";
 
 interface Partition {
   name: string;
@@ -17,11 +17,12 @@ interface Partition {
   maximums: { time: number | null };
 }
 
-export function Partitions({ nodes = [], census }: { nodes?: Node[]; census?: Census }) {
+export function Partitions({ nodes = [], counts }: { nodes?: Node[]; counts?: QueueCounts }) {
   const query = useQuery<{ partitions: Partition[] }>(slurm("partitions"), "often");
   const members = groupBy(nodes, (node) => node.partitions);
   const nodesOf = ({ name }: Partition) => members.get(name) ?? [];
-  const jobs = ({ name }: Partition) => census?.filter((it) => it.partitions.includes(name));
+  const jobs = ({ name }: Partition, state: "running" | "pending") =>
+    counts ? (counts.partitions.find((it) => it.name === name)?.[state] ?? 0) : null;
   const gpus = (partition: Partition) => {
     if (!nodesOf(partition).some(hasGpus)) return NONE;
     const free = sum(nodesOf(partition), (it) => freeGpus(it));
@@ -37,8 +38,8 @@ export function Partitions({ nodes = [], census }: { nodes?: Node[]; census?: Ce
     { title: "State", show: (it) => badge(it.partition.state[0]) },
     number("Nodes", (it) => it.nodes.total, count, MINOR),
     number("Time limit", (it) => it.maximums.time, minutes, MINOR),
-    number("Running", (it) => countIn(jobs(it), "RUNNING")),
-    number("Pending", (it) => countIn(jobs(it), "PENDING")),
+    number("Running", (it) => jobs(it, "running")),
+    number("Pending", (it) => jobs(it, "pending")),
     ...(nodes.some(hasGpus) ? [{ title: "Free GPUs", show: gpus, isNumber: true }] : []),
     { title: "Allocated", show: (it) => loadsOf(nodesOf(it)).map((load) => <LoadBar {...load} />), ...MINOR },
   ];

@@ -4,17 +4,14 @@ import { useQuery } from "../../api/query";
 import { Chart } from "../../parts/chart";
 import { count } from "../../parts/format";
 import { Empty, Loaded, Meter } from "../../parts/layout";
-import { groupBy } from "../../parts/lists";
 import { link } from "../../parts/route";
-import { type Census, inState, total } from "./census";
+import type { QueueCounts } from "./counts";
 
 interface Sample {
   time_s: number;
   running: number;
   pending: number;
 }
-
-const REASONS_MAX = 6;
 
 export function QueueChart() {
   const chart = ({ samples }: { samples: Sample[] }) => {
@@ -28,17 +25,14 @@ export function QueueChart() {
   return <Loaded query={useQuery<{ samples: Sample[] }>(muster("queue-history"), "seldom")}>{chart}</Loaded>;
 }
 
-export function Reasons({ census }: { census: Census }) {
-  const pending = inState(census, "PENDING");
-  if (!pending.length) return <Empty>No job waits.</Empty>;
-  const reasons = [...groupBy(pending, (it) => [it.reason])].map(([reason, all]) => ({ reason, jobs: total(all) }));
-  reasons.sort((a, b) => b.jobs - a.jobs);
+export function Reasons({ counts: { pending, reasons } }: { counts: QueueCounts }) {
+  if (!pending) return <Empty>No job waits.</Empty>;
   return (
     <div class="pairs">
-      {reasons.slice(0, REASONS_MAX).map(({ reason, jobs }) => (
+      {reasons.map(({ reason, jobs }) => (
         <>
           <a href={link("jobs", { state: "PENDING", reason })}>{reason}</a>
-          <Meter part={jobs} whole={total(pending)} text={count(jobs)} tone="amber" />
+          <Meter part={jobs} whole={pending} text={count(jobs)} tone="amber" />
         </>
       ))}
     </div>

@@ -3,7 +3,7 @@ import { request } from "../../api/connection";
 import { slurm } from "../../api/paths";
 import { Action } from "../../parts/action";
 import { AffectedMembers } from "./affected";
-import { ACTIVE } from "./job";
+import { ACTIVE, isWaiting } from "./job";
 
 export interface Refusal {
   step_id: string;
@@ -33,7 +33,7 @@ export function JobActions({
       {states.includes("PENDING") ? (
         <Action verb={isHeld ? "Release" : "Hold"} object={object} run={toggleHold}>
           A held job stays in the queue, and does not start until it is released.
-          <AffectedMembers id={id} states={["PENDING"]} />
+          <AffectedMembers id={id} only={isWaiting} />
         </Action>
       ) : (
         states.includes("RUNNING") && (
@@ -46,7 +46,7 @@ export function JobActions({
       {states.some((state) => ACTIVE.includes(state)) && (
         <Action verb="Cancel" object={object} run={cancelJob} isDangerous>
           Its processes end, and it leaves the queue.
-          <AffectedMembers id={id} states={ACTIVE} />
+          <AffectedMembers id={id} only={(job) => job.is_active} />
         </Action>
       )}
     </>

@@ -1,21 +1,21 @@
 // The jobs that a dialog will change.
-import { slurm } from "../../api/paths";
+import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { count, plural, sum } from "../../parts/format";
 import { Failure } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
 import { Table } from "../../parts/table";
-import { COLUMNS, isIn, type Job, JOB_FIELDS } from "./job";
+import { COLUMNS, type Job, JOB_FIELDS } from "./job";
 
 /** A link would change the view behind the dialog. */
 const LISTED = [{ ...COLUMNS.id, show: undefined }, COLUMNS.name, COLUMNS.state, COLUMNS.user];
 
 /** Each waiting task of an array counts. */
-export const jobCount = (jobs: Job[]) => sum(jobs, (job) => taskCount(job.array_task_string) || 1);
+export const jobCount = (jobs: Job[]) => sum(jobs, (job) => job.jobs);
 
 export function Affected({ jobs }: { jobs: Job[] }) {
-  const states = [...groupBy(jobs, (job) => job.job_state.slice(0, 1))];
-  const users = new Set(jobs.map((job) => job.user_name));
+  const states = [...groupBy(jobs, (job) => [job.state])];
+  const users = new Set(jobs.map((job) => job.user));
   return (
     <>
       <p class={users.size > 1 ? "note amber" : "note grey"}>
@@ -27,16 +27,10 @@ export function Affected({ jobs }: { jobs: Job[] }) {
   );
 }
 
-/** The tasks or components of `id` in the queue. Without `states`, all are affected. A single job needs no list. */
-export function AffectedMembers({ id, states }: { id: string; states?: string[] }) {
-  const { data, error } = useQuery<{ jobs: Job[] }>(slurm(["job", id], { fields: JOB_FIELDS }), "jobs");
+/** The tasks or components of `id` in the queue. Without `only`, all are affected. A single job needs no list. */
+export function AffectedMembers({ id, only }: { id: string; only?: (job: Job) => boolean }) {
+  const { data, error } = useQuery<{ jobs: Job[] }>(muster("jobs", { job_id: id, fields: JOB_FIELDS }), "jobs");
   if (!data) return <Failure error={error} />;
-  const affected = data.jobs.filter((job) => !states || isIn(job, ...states));
+  const affected = only ? data.jobs.filter(only) : data.jobs;
   return jobCount(data.jobs) > 1 && affected.length > 0 ? <Affected jobs={affected} /> : null;
-}
-
-/** "1-9:2,12%4" has six tasks. */
-function taskCount(tasks: string) {
-  const ranges = [...tasks.matchAll(/(?:^|,)(\d+)(?:-(\d+))?(?::(\d+))?/g)];
-  return sum(ranges, ([, first = "", last = first, step = "1"]) => Math.floor((+last - +first) / +step) + 1);
 }

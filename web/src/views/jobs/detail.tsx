@@ -7,6 +7,7 @@ import { Card, Facts, Heading, Loaded } from "../../parts/layout";
 import { Dependencies, NodeLinks } from "../../parts/links";
 import { resourcesText } from "../../parts/resources";
 import { link } from "../../parts/route";
+import { MaintenancesOfJob } from "../nodes/maintenance-jobs";
 import { JobActions } from "./actions";
 import { ArrayUsage } from "./array-usage";
 import { ACTIVE, JobState } from "./job";
@@ -38,7 +39,7 @@ function Job({ id, view, first }: { id: string; view: JobView; first: Member }) 
   const object = `${kind === "array" ? "whole array" : "job"} ${id}`;
   return (
     <>
-      <Heading title={`${TITLES[kind]} ${id}: ${facts.name}`} state={<JobState states={[state]} />}>
+      <Heading title={`${TITLES[kind]} ${id}: ${facts.name}`} state={<JobState state={state} />}>
         {mayCancel && <JobActions {...{ id, object, states }} isHeld={facts.is_held} />}
         {isOwn && facts.is_batch && kind !== "heterogeneous" && (
           <a class="button" href={link("submit", { from: id })}>
@@ -46,6 +47,7 @@ function Job({ id, view, first }: { id: string; view: JobView; first: Member }) 
           </a>
         )}
       </Heading>
+      {isActive && <MaintenancesOfJob id={id} />}
       <Why key={`${states.join()} ${first.reason}`} id={id} view={view} reason={first.reason} isActive={isActive} />
       {kind === "array" && <ArrayUsage key={state} {...{ id, isActive, mayCancel, isOwn }} />}
       {kind !== "job" && <Members id={id} view={view} />}
@@ -79,6 +81,8 @@ function factsOf({ kind, facts, member_of }: JobView, first: Member) {
     "Planned nodes": nodes(facts.planned_nodes),
     Requested: resourcesText(facts.requested),
     Allocated: resourcesText(facts.allocated),
+    GPUs: !facts.requested.includes("gres/gpu") && facts.gpus,
+    "GRES per node": facts.gres_per_node,
     Constraints: facts.constraints,
     Dependency: facts.dependency && <Dependencies text={facts.dependency} />,
     Licenses: facts.licenses,

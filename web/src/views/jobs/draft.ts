@@ -13,6 +13,8 @@ export interface Draft {
 
 /** The value of a checked box, which stands for an option without a value. Nobody can type it. */
 export const FLAG = "\0";
+/** In these, "~" stands for the home directory. */
+const PATHS = ["--output", "--error", "--input", "--chdir", "--container"];
 const WORD = /(?:[^\s'"]|'[^']*'|"[^"]*")+/g;
 
 /** The field of an option has its name with both dashes. */
@@ -28,16 +30,20 @@ export function fieldsOf({ script, directory, options, arguments: words }: Draft
 
 export function draftOf({ script = "", directory = "", variables = "", ...values }: Values): Draft {
   const options = Object.entries(values).filter(([name]) => name.startsWith("--"));
+  const valueOf = (name: string, value: string) => (PATHS.includes(name) ? inHome(value) : value);
   return {
     script,
-    options: Object.fromEntries(options.map(([name, value = ""]) => [name.slice(2), value === FLAG ? "" : value])),
+    options: Object.fromEntries(
+      options.map(([name, value = ""]) => [name.slice(2), value === FLAG ? "" : valueOf(name, value)]),
+    ),
     arguments: wordsOf(values.arguments ?? ""),
     variables: wordsOf(variables),
-    directory: directory.replace(/^~(?=\/|$)/, () => session.peek()?.home ?? ""),
+    directory: inHome(directory),
   };
 }
 
-const quoted = (word: string) => (/^[^\s'"]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`);
+const inHome = (path: string) => path.replace(/^~(?=\/|$)/, () => session.peek()?.home ?? "");
+export const quoted = (word: string) => (/^[^\s'"]+$/.test(word) ? word : `'${word.replaceAll("'", `'"'"'`)}'`);
 
 /** Quotes keep blanks together, as in a shell. Nothing is expanded. */
 function wordsOf(text: string) {

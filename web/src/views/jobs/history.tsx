@@ -1,82 +1,55 @@
-// Jobs as accounting has them, also after they have left the queue.
-import { useMemo } from "preact/hooks";
-import { type Parameters, slurmdb } from "../../api/paths";
-import { date, EXTRA, linked, MINOR, number, text } from "../../parts/column";
+// Every run and job that accounting has, also after it has left the queue.
+import { muster, type Parameters } from "../../api/paths";
+import { date, EXTRA, MINOR } from "../../parts/column";
 import { filtersOf, Search, Select } from "../../parts/filters";
-import { count, duration, now } from "../../parts/format";
 import { Card, Heading } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
-import { link, parameter } from "../../parts/route";
-import { useAccountFilter } from "./account-filter";
-import { END_OPTIONS, JobState } from "./job";
-import { OwnerTabs, searched } from "./list";
+import { chosenPeriod, PeriodChoice } from "../../parts/period";
+import { link, parameter, route } from "../../parts/route";
+import { COLUMNS, type Job, JOB_FIELDS, jobFilters, STATE_OPTIONS } from "./job";
+import { OwnerTabs } from "./list";
 
-export interface PastJob {
-  job_id: number;
-  array: { job_id: number; task_id: number | null };
-  name: string;
-  user: string;
-  account: string;
-  partition: string;
-  nodes: string;
-  state: { current: string[] };
-  time: { start: number; end: number; elapsed: number };
-  tres: { allocated: { type: string; name: string; count: number }[] };
+const { id, name, state, user, account, partition, start, elapsed, where, cpus, gpus } = COLUMNS;
+const end = date<Job>("End", (job) => job.end_time, { ...MINOR, sort: "end_time" });
+const PAST_COLUMNS = [
+  id,
+  name,
+  state,
+  user,
+  { ...account, isExtra: false, ...MINOR },
+  partition,
+  { ...start, ...EXTRA },
+  end,
+  elapsed,
+  { ...where, width: 7 },
+  cpus,
+  gpus,
+];
+const STATES: [string, string][] = [
+  ...STATE_OPTIONS,
+  ["NODE_FAIL", "Node failure"],
+  ["PREEMPTED|REQUEUED", "Preempted or requeued"],
+];
+const RECENT: [string, string][] = [
+  ["hour", "Last hour"],
+  ["", "Last 24 hours"],
+  ["7", "Last 7 days"],
+  ["30", "Last 30 days"],
+];
+
+function period() {
+  const days = parameter("days") || "1";
+  if (days === "hour") return { since: "now-1hours" };
+  if (/^\d+$/.test(days)) return { since: `now-${days}days` };
+  const { since, until } = chosenPeriod(1);
+  return { since, until };
 }
 
-export const PAST_FIELDS =
-  "job_id,array,name,user,account,partition,nodes,state.current,time.start,time.end,time.elapsed,tres.allocated";
-const allocated = (tres: string) => (job: PastJob) =>
-  job.tres.allocated.find((it) => (it.name || it.type) === tres)?.count ?? null;
-const idOf = ({ job_id, array }: PastJob) =>
-  array.task_id === null ? `${job_id}` : `${array.job_id}_${array.task_id}`;
-
-export const PAST_COLUMNS = {
-  id: linked<PastJob>("Job", idOf, (job) => link(["jobs", idOf(job)]), { sort: "job_id", width: 6.5 }),
-  name: text<PastJob>("Name", (job) => job.name, { sort: "name", isMain: true }),
-  state: text<PastJob>("State", (job) => job.state.current[0], {
-    show: (job) => <JobState states={job.state.current} />,
-    width: 7.75,
-  }),
-  user: text<PastJob>("User", (job) => job.user, { ...MINOR, sort: "user", width: 6 }),
-  account: text<PastJob>("Account", (job) => job.account, { ...MINOR, sort: "account", width: 7 }),
-  partition: text<PastJob>("Partition", (job) => job.partition, { ...MINOR, sort: "partition", width: 6 }),
-  start: date<PastJob>("Start", (job) => job.time.start, { ...EXTRA, sort: "time.start" }),
-  end: date<PastJob>("End", (job) => job.time.end, { ...MINOR, sort: "time.end" }),
-  elapsed: number<PastJob>("Elapsed", (job) => job.time.elapsed, duration, {
-    ...MINOR,
-    sort: "time.elapsed",
-    width: 6,
-  }),
-  where: text<PastJob>("Nodes", (job) => job.nodes, { ...MINOR, width: 8 }),
-  cpus: number<PastJob>("CPUs", allocated("cpu"), count, { ...MINOR, width: 4 }),
-  gpus: number<PastJob>("GPUs", allocated("gpu"), count, { ...MINOR, width: 4 }),
-};
-const COLUMNS = Object.values(PAST_COLUMNS);
-
 export function History() {
-  const days = parameter("days") === "hour" ? 1 / 24 : Number(parameter("days")) || 1;
-  const start_time = useMemo(() => Math.floor(now.peek() - days * 86400), [days]);
-  const { id, filter: byName } = searched();
-  const byAccount = useAccountFilter();
-  const filter = [
-    ...filtersOf({ state: "state.current=", partition: "partition=", qos: "qos=" }),
-    ...byAccount.filter,
-    ...byName,
-  ];
-  const users = parameter("user");
+  const faults = filtersOf({ fault: "fault=", fault_node: "fault_node=" });
+  const filter = [...filtersOf({ state: "state=" }), ...faults];
   const path = (page: Parameters) =>
-    id
-      ? slurmdb(["job", id], { fields: PAST_FIELDS, filter, ...page })
-      : slurmdb("jobs", {
-          start_time,
-          users,
-          node: parameter("node"),
-          skip_steps: true,
-          fields: PAST_FIELDS,
-          filter,
-          ...page,
-        });
+    muster("runs", { ...period(), ...jobFilters(), fields: JOB_FIELDS, filter, ...page });
   return (
     <>
       <Heading title="History">
@@ -84,29 +57,26 @@ export function History() {
       </Heading>
       <div class="row filters">
         <Search name="search" label="Name or id" />
-        <Select name="state" label="State" options={[["", "Any state"], ...END_OPTIONS]} />
+        <Select name="state" label="State" options={STATES} />
         {["User", "Account", "Partition", "QOS", "Node"].map((label) => (
           <Search name={label.toLowerCase()} label={label} />
         ))}
-        <Select
-          name="days"
-          label="Period"
-          options={[
-            ["hour", "Last hour"],
-            ["", "Last 24 hours"],
-            ["7", "Last 7 days"],
-            ["30", "Last 30 days"],
-          ]}
-        />
-        {byAccount.remark}
+        <PeriodChoice defaultDays={1} recent={RECENT} />
       </div>
+      {faults.length > 0 && (
+        <p class="note grey">
+          Only the runs of one row of Failures.{" "}
+          <a href={link("history", { ...route.value.parameters, fault: "", fault_node: "" })}>Show all runs</a>
+        </p>
+      )}
       <Card>
         <PagedTable
           path={path}
-          columns={COLUMNS}
+          columns={PAST_COLUMNS}
           defaultOrder="-job_id"
           refresh="seldom"
           empty="No job matches in this period."
+          command="sacct --allusers --allocations --duplicates --parsable2 --starttime=DATE"
         />
       </Card>
     </>

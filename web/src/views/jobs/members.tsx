@@ -12,7 +12,7 @@ import { JobState } from "./job";
 import type { JobView, Member } from "./view";
 
 const OF_RUN: Column<Member>[] = [
-  text("State", (it) => it.state, { show: (it) => <JobState states={[it.state]} />, sort: "state", width: 8 }),
+  text("State", (it) => it.state, { show: (it) => <JobState state={it.state} />, sort: "state", width: 8 }),
   text("Exit code", (it) => it.exit_code, { sort: "exit_code", width: 6 }),
   date("Start", (it) => (it.start_ms ?? 0) / 1000, { ...MINOR, sort: "start_ms" }),
   number("Elapsed", (it) => it.start_ms && it.elapsed_s, duration, { ...MINOR, sort: "elapsed_s", width: 6 }),
@@ -39,7 +39,7 @@ export function Members({ id, view }: { id: string; view: JobView }) {
             aria-pressed={parameter("state") === state}
             onClick={() => toggle(state)}
           >
-            <JobState states={[state]} /> <b>{count(members)}</b>
+            <JobState state={state} /> <b>{count(members)}</b>
           </button>
         ))}
       </div>
@@ -48,6 +48,7 @@ export function Members({ id, view }: { id: string; view: JobView }) {
         columns={COLUMNS}
         defaultOrder="position"
         unique="position"
+        command={`sacct --jobs=${id} --allocations --parsable2`}
         empty="None is in this state."
       />
     </Card>

@@ -29,6 +29,8 @@ const PAUSE_MS = 2_000;
 const PART_BYTES = 65_536;
 /** A browser lays out a longer text slowly. Beyond it, a new part replaces the text. */
 const SHOWN_BYTES_MAX = 1_048_576;
+/** A part does not end within a character. */
+const CUT_BYTES_MAX = 3;
 const STREAMS: [string, string][] = [
   ["", "Output"],
   ["error", "Errors"],
@@ -63,21 +65,23 @@ function Viewer({ file, isActive }: { file: OutputFile; isActive: boolean }) {
 }
 
 function Text({ file, isActive, start, showFrom }: TextProps) {
-  const { shown, remark, failure, readEarlier, readLater } = useOutput(file, isActive, start);
   const box = useRef<HTMLPreElement>(null);
   const showsEnd = start === undefined;
   const isAtEnd = useRef(true);
+  const follows = () => showsEnd && isAtEnd.current;
+  const { shown, remark, failure, readEarlier, readLater } = useOutput(file, isActive, follows, start);
   useLayoutEffect(() => {
-    if (showsEnd && isAtEnd.current) box.current?.scrollTo({ top: box.current.scrollHeight });
+    if (follows()) box.current?.scrollTo({ top: box.current.scrollHeight });
   }, [shown?.end]);
   const onScroll = ({ currentTarget: it }: { currentTarget: HTMLElement }) =>
     (isAtEnd.current = it.scrollHeight - it.scrollTop - it.clientHeight < 8);
   if (!shown) return failure ? <Failure error={failure} /> : <Empty>Loading…</Empty>;
   const { offset, end, size } = shown;
-  const isFull = end - offset >= SHOWN_BYTES_MAX;
+  const isFull = end - offset + PART_BYTES > SHOWN_BYTES_MAX;
   const showEarlier = isFull ? () => showFrom(Math.max(0, offset - PART_BYTES)) : readEarlier;
   const showLater = isFull ? () => showFrom(end) : readLater;
-  const range = showsEnd ? `The last ${bytes(end - offset)}` : `${bytes(end - offset)} from byte ${offset}`;
+  const hasEnd = showsEnd && size <= end + CUT_BYTES_MAX;
+  const range = hasEnd ? `The last ${bytes(end - offset)}` : `${bytes(end - offset)} from byte ${offset}`;
   return (
     <>
       <Failure error={failure} />
@@ -93,16 +97,16 @@ function Text({ file, isActive, start, showFrom }: TextProps) {
         <span class="row">
           {offset > 0 && <button onClick={() => showFrom(0)}>Beginning</button>}
           {offset > 0 && <button onClick={showEarlier}>Show earlier lines</button>}
-          {!showsEnd && end < size && <button onClick={showLater}>Show later lines</button>}
-          {!showsEnd && <button onClick={() => showFrom()}>End</button>}
+          {!hasEnd && end < size && <button onClick={showLater}>Show later lines</button>}
+          {!hasEnd && <button onClick={() => showFrom()}>End</button>}
         </span>
       </footer>
     </>
   );
 }
 
-/** When the job has ended, the file is read once more. */
-function useOutput(file: OutputFile, isActive: boolean, start?: number) {
+/** When the job has ended, the rest is read. Text is dropped only while the reader `follows` the end. */
+function useOutput(file: OutputFile, isActive: boolean, follows: () => boolean, start?: number) {
   const [state, setState] = useState<{ shown?: Part; failure?: unknown }>({});
   const [remark, setRemark] = useState<string | null>();
   const shown = useRef<Part>(undefined);
@@ -118,13 +122,16 @@ function useOutput(file: OutputFile, isActive: boolean, start?: number) {
     setRemark(part.remark);
     return part;
   };
+  // Whether another job has written into the file is known only after the end.
+  const renewRemark = async () => setRemark((await readPart(file, { length: 0, remark: true })).remark);
   const later = async () => {
     if (!shown.current) return anew();
     const part = await read(shown.current.end);
     const known = shown.current;
     if (part.size < known.end || part.path !== known.path) return anew();
-    const isBehind = part.size > part.end + 3 || part.end - known.offset > SHOWN_BYTES_MAX;
-    if (isBehind && start === undefined) return read();
+    const isFull = part.end - known.offset > SHOWN_BYTES_MAX;
+    if ((isFull || part.size > part.end + CUT_BYTES_MAX) && follows()) return read();
+    if (isFull && start === undefined) return { ...known, size: part.size };
     return part.end > known.end ? { ...part, offset: known.offset, text: known.text + part.text } : known;
   };
   const earlier = async () => {
@@ -136,7 +143,8 @@ function useOutput(file: OutputFile, isActive: boolean, start?: number) {
   useEffect(() => {
     let isWanted = true;
     const follow = async () => {
-      await update(anew);
+      if (shown.current && !isActive) void renewRemark().catch(() => setRemark(null));
+      await update(later);
       while (isActive && isWanted) {
         await sleep(PAUSE_MS);
         if (isWanted && isVisible.peek()) await update(later);

@@ -1,14 +1,16 @@
 // Submits a batch script: a new one, or that of an earlier job with its options.
 import { useEffect, useRef, useState } from "preact/hooks";
-import { messageOf } from "../../api/answer";
+import { ApiError, messageOf } from "../../api/answer";
 import { request, session, sleep } from "../../api/connection";
-import { muster, slurm } from "../../api/paths";
+import { forget, keep, kept } from "../../api/kept";
+import { muster, type Paged, slurm } from "../../api/paths";
 import { type Query, useQuery } from "../../api/query";
 import { toast } from "../../parts/action";
-import { Field, Form, type Values, valuesOf } from "../../parts/form";
+import { ERRORS, Field, Form, type Values, valuesOf } from "../../parts/form";
+import { time } from "../../parts/format";
 import { Card, Heading, Loaded } from "../../parts/layout";
 import { link, route } from "../../parts/route";
-import { type Draft, draftOf, fieldsOf, FLAG, optionFields } from "./draft";
+import { type Draft, draftOf, fieldsOf, FLAG, optionFields, quoted } from "./draft";
 
 interface OldDraft {
   draft: Draft;
@@ -34,8 +36,12 @@ interface Editing {
   old?: OldDraft;
 }
 
-const EXAMPLE = "#!/bin/bash -l\n#SBATCH --job-name=hello\n#SBATCH --time=10\n\nhostname\n";
+/** What the cluster does not keep of a job. */
+type Typed = Pick<Values, "script" | "variables">;
+
 const TYPING_PAUSE_MS = 300;
+/** ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE */
+const NO_SUCH_NODES = 2014;
 /** Other options have a field only if the earlier job had them. */
 const LABELS: Values = {
   "--job-name": "Name",
@@ -53,8 +59,18 @@ const LABELS: Values = {
 };
 const HINTS: Values = { "--time": "minutes, or h:m:s", "--mem": "MiB, or with G" };
 
-/** What was typed, by the parameters of the view. It outlasts a visit to another view. */
-const unsent = new Map<string, Editing>();
+const REFUSALS: Record<string, (number | string)[]> = {
+  "--partition": ERRORS.partition,
+  "--account": ERRORS.account,
+  "--qos": ERRORS.qos,
+  "--nodes": ERRORS.nodeCount,
+  "--time": ERRORS.time,
+  "--ntasks": ERRORS.tasks,
+  "--cpus-per-task": ERRORS.cpus,
+  "--mem": ERRORS.memory,
+  "--gpus-per-node": ERRORS.gres,
+  "--array": ERRORS.array,
+};
 
 export function Submit() {
   const { from, ...changes } = route.value.parameters;
@@ -62,9 +78,26 @@ export function Submit() {
   return (
     <>
       <Heading title="Submit a job" />
-      <Editor start={{ script: EXAMPLE, directory: session.value?.home }} />
+      <KeptEditor start={{ script: example(), directory: session.value?.home }} />
     </>
   );
+}
+
+function example() {
+  const folder = session.peek()?.commands_dir;
+  const path = folder ? `PATH=${quoted(folder)}:$PATH\n` : "";
+  return `#!/bin/bash -l\n#SBATCH --job-name=hello\n#SBATCH --time=10\n\n${path}hostname\n`;
+}
+
+/** All tasks of an array have one script. */
+const nameOfJob = (id: string | number) => `job ${parseInt(`${id}`)}`;
+
+/** Adds the script and the variables that were typed into this browser. */
+function withTyped(from: string, old: OldDraft): { old: OldDraft; variables?: string } {
+  const { script, variables } = kept<Typed>(nameOfJob(from))?.value ?? {};
+  if (!script || (old.draft.script && old.draft.script !== script)) return { old };
+  const remarks = old.draft.script ? old.remarks : old.remarks.slice(1);
+  return { old: { ...old, draft: { ...old.draft, script }, remarks }, variables };
 }
 
 /** The job is read once, because the user's changes are measured against it. */
@@ -80,32 +113,61 @@ function SubmitAgain({ from, changes }: { from: string; changes: Values }) {
     <>
       <Heading title={`Submit job ${from} again`} />
       <Loaded query={query}>
-        {(old) => <Editor from={from} old={old} start={{ ...fieldsOf(old.draft), environment: FLAG, ...changes }} />}
+        {(answer) => {
+          const { old, variables } = withTyped(from, answer);
+          const start = { ...fieldsOf(old.draft), variables, environment: FLAG, ...changes };
+          return <KeptEditor {...{ from, old, start }} />;
+        }}
       </Loaded>
     </>
   );
 }
 
-function Editor(props: Editing) {
-  const key = JSON.stringify(route.peek().parameters);
-  const [{ start, from, old }] = useState(unsent.get(key) ?? props);
+/** An edit that was not submitted comes back, with a note and a way to discard it. */
+function KeptEditor(fresh: Editing) {
+  const name = `form ${JSON.stringify(route.peek().parameters)}`;
+  const [unsent, setUnsent] = useState(() => kept<Editing>(name));
+  const discard = () => {
+    forget(name);
+    setUnsent(null);
+  };
+  return (
+    <>
+      {unsent && (
+        <p class="note blue row">
+          This is your edit of {time(unsent.savedMs / 1000)}, which was not submitted.
+          <button class="end" onClick={discard}>
+            Discard it
+          </button>
+        </p>
+      )}
+      <Editor key={unsent?.savedMs} name={name} {...(unsent?.value ?? fresh)} />
+    </>
+  );
+}
+
+function Editor({ name, start, from, old }: Editing & { name: string }) {
+  const [isKept, setKept] = useState(true);
   const [values, setValues] = useState(start);
   const { lines, remarks } = useCheck(values, old?.draft);
   const script = useRef<HTMLTextAreaElement>(null);
-  const keep = () => {
+  const onInput = () => {
     if (!script.current?.form) return;
     const typed = valuesOf(script.current.form);
-    unsent.set(key, { start: typed, from, old });
+    setKept(keep(name, { start: typed, from, old }));
     setValues(typed);
   };
   const readFile = async (file?: File) => {
     if (file && script.current) script.current.value = await file.text();
-    keep();
+    onInput();
   };
   const run = async (typed: Values) => {
     const body = { draft: draftOf(typed), from, before: old?.draft, copies_environment: Boolean(typed.environment) };
-    const { job_id, message, warnings } = await request<Submitted>("POST", muster("draft/submit"), body);
-    unsent.delete(key);
+    const { job_id, message, warnings } = await request<Submitted>("POST", muster("draft/submit"), body).catch(
+      (error: unknown) => blameGpus(error, typed["--gpus-per-node"]),
+    );
+    forget(name);
+    keep(nameOfJob(job_id), { script: typed.script, variables: typed.variables } satisfies Typed);
     toast.value = [`Submitted job ${job_id}.`, message, ...warnings.map((it) => it.description)].join(" ");
     location.hash = link(["jobs", job_id]);
   };
@@ -113,7 +175,7 @@ function Editor(props: Editing) {
     <Form verb="Submit" run={run}>
       {old?.remarks.map(note)}
       {old && !old.has_environment && note("Its environment was not kept, so the new job gets that of a login.")}
-      <div class="columns" onInput={keep}>
+      <div class="columns" onInput={onInput}>
         <Card title="Batch script">
           <textarea
             ref={script}
@@ -138,8 +200,18 @@ function Editor(props: Editing) {
         <Options start={start} lines={lines} />
       </div>
       {remarks.map(note)}
+      {!isKept && note("The browser has no room to keep this script. Keep a copy of your own.")}
     </Form>
   );
+}
+
+/** "Requested node configuration is not available" names no option. It concerns the GPUs if no node has so many. */
+async function blameGpus(error: unknown, gpus = ""): Promise<never> {
+  const count = /\d+$/.exec(gpus.trim())?.[0];
+  if (!(error instanceof ApiError && error.first?.error_number === NO_SUCH_NODES && count)) throw error;
+  const fitting = muster("nodes", { filter: `gpus.total>=${count}`, limit: 0 });
+  if ((await request<Paged>("GET", fitting).catch(() => null))?.page.total !== 0) throw error;
+  throw new ApiError(error.status, error.message, true, { ...error.first, source: "#/gpus-per-node/" });
 }
 
 /** Asks what the lines of the script say, and where they disagree with the fields. */
@@ -164,7 +236,14 @@ function Options({ start, lines }: { start: Values; lines: Values }) {
     const line = lines[name.slice(2)];
     const placeholder = line ? `${line} (script)` : HINTS[name];
     const list = name === "--partition" ? "partitions" : undefined;
-    return <Field label={LABELS[name] ?? name} defaultValue={start[name]} {...{ name, placeholder, list }} />;
+    return (
+      <Field
+        label={LABELS[name] ?? name}
+        errors={REFUSALS[name]}
+        defaultValue={start[name]}
+        {...{ name, placeholder, list }}
+      />
+    );
   };
   return (
     <Card title="Options" aside="As on the command line of sbatch">

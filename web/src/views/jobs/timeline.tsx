@@ -1,16 +1,16 @@
 // Reservations, running jobs and planned jobs on one axis of time.
 import { useComputed } from "@preact/signals";
-import { type Parameters, slurm } from "../../api/paths";
+import { muster, type Parameters } from "../../api/paths";
 import { type Column, MINOR, text } from "../../parts/column";
-import { filtersOf, Search, Select, Tabs } from "../../parts/filters";
-import { clock, day, now, sum, time } from "../../parts/format";
+import { Search, Select, Tabs } from "../../parts/filters";
+import { clock, dateOf, day, now, sum, time } from "../../parts/format";
 import { Card, Heading, Loaded } from "../../parts/layout";
 import { PagedTable } from "../../parts/paged-table";
 import { parameter } from "../../parts/route";
 import { Table } from "../../parts/table";
 import { useGpuPresence } from "../nodes/node";
-import { type Reservation, useReservations } from "../nodes/reservations";
-import { COLUMNS, isIn, type Job, JOB_FIELDS } from "./job";
+import { isMaintenance, type Reservation, useReservations } from "../nodes/reservations";
+import { COLUMNS, isWaiting, type Job, JOB_FIELDS, jobFilters } from "./job";
 import { OwnerTabs } from "./list";
 
 /** UNIX seconds. */
@@ -24,6 +24,10 @@ interface Bar extends Span {
   style: string;
 }
 
+type TimedJob = Job & { maintenances: string[] };
+
+const RESERVED = { label: "Reserved", style: "violet" };
+const MAINTENANCE = { label: "Maintenance", style: "red" };
 /** The axis has six parts, and the first is the past. style/views.css draws their lines. */
 const PARTS = 6;
 
@@ -31,21 +35,21 @@ export function Timeline() {
   const minute = useComputed(() => Math.floor(now.value / 60) * 60).value;
   const partS = (([2, 48, 144].find((hours) => hours === Number(parameter("hours"))) ?? 12) * 3600) / PARTS;
   const axis = { start: minute - partS, end: minute + (PARTS - 1) * partS };
-  const filter = [
-    "job_state=RUNNING|PENDING",
-    "start_time>0",
-    ...filtersOf({ state: "job_state=", user: "user_name=", partition: "partition=" }),
-  ];
-  const path = (page: Parameters) => slurm("jobs", { fields: JOB_FIELDS, filter, ...page });
+  const filters = { ...jobFilters(), states: parameter("state") || "RUNNING,PENDING", filter: "start_time>0" };
+  const path = (page: Parameters) => muster("jobs", { fields: `${JOB_FIELDS},maintenances`, ...filters, ...page });
   const gpus = useGpuPresence(parameter("partition"));
   const sizes = gpus === "present" || gpus === "unknown" ? [COLUMNS.gpus, COLUMNS.cpus] : [COLUMNS.cpus];
   const details = [{ ...COLUMNS.name, ...MINOR, width: 10 }, COLUMNS.user, ...sizes];
-  const jobColumns = [COLUMNS.id, ...details, barColumn(axis, jobBar)];
+  const jobColumns: Column<TimedJob>[] = [COLUMNS.id, ...details, barColumn(axis, jobBar)];
   // The axes of both tables begin at the same place.
   const reservationColumns: Column<Reservation>[] = [
-    text("Name", (it) => it.name, { width: 6.5 }),
+    text("Name", (it) => it.name, { width: COLUMNS.id.width }),
     text("Nodes", (it) => it.node_list, { ...MINOR, width: sum(details, (it) => it.width ?? 0) }),
-    barColumn(axis, (it) => ({ start: it.start_time, end: it.end_time, label: "Reserved", style: "violet" })),
+    barColumn(axis, (it) => ({
+      start: it.start_time,
+      end: it.end_time,
+      ...(isMaintenance(it) ? MAINTENANCE : RESERVED),
+    })),
   ];
   return (
     <div class="stack timeline">
@@ -83,6 +87,7 @@ export function Timeline() {
           path={path}
           columns={jobColumns}
           defaultOrder="start_time"
+          command="squeue --start"
           empty="No job runs or has a planned start."
         />
       </Card>
@@ -90,12 +95,11 @@ export function Timeline() {
   );
 }
 
-function jobBar(job: Job): Bar {
-  const start = job.start_time ?? 0;
-  const end = job.end_time || start + (job.time_limit ?? Infinity) * 60;
-  return isIn(job, "PENDING")
-    ? { start, end, label: "Planned", style: "amber planned" }
-    : { start, end, label: "Running", style: "blue" };
+function jobBar(job: TimedJob): Bar {
+  const span = { start: job.start_time ?? 0, end: job.end_time || Infinity };
+  if (isWaiting(job)) return { ...span, label: "Planned", style: "amber planned" };
+  if (job.maintenances.length) return { ...span, label: `Hit by ${job.maintenances.join(", ")}`, style: "red" };
+  return { ...span, label: "Running", style: "blue" };
 }
 
 function barColumn<T>(axis: Span, barOf: (row: T) => Bar): Column<T> {
@@ -103,12 +107,13 @@ function barColumn<T>(axis: Span, barOf: (row: T) => Bar): Column<T> {
   const share = (seconds: number) => `${(100 * Math.max(0, seconds)) / length}%`;
   const tick = (at: number) =>
     at === 1 ? "now" : (length / PARTS < 86400 ? clock : day)(axis.start + (at * length) / PARTS);
-  const value = (row: T) => `${time(barOf(row).start)} to ${time(barOf(row).end)}`;
+  const value = (row: T) =>
+    [barOf(row).start, barOf(row).end].map((it) => dateOf(it)?.toISOString() ?? "open").join(" to ");
   const show = (row: T) => {
     const { start, end, label, style } = barOf(row);
     const place = { left: share(start - axis.start), right: share(axis.end - end) };
     return (
-      <div class="track" title={value(row)}>
+      <div class="track" title={`${label}: ${time(start)} to ${time(end)}`}>
         {start < axis.end ? (
           <span class={style} style={place}>
             {label}
@@ -126,5 +131,5 @@ function barColumn<T>(axis: Span, barOf: (row: T) => Bar): Column<T> {
       ))}
     </span>
   );
-  return { title: "Time", header, value, show };
+  return { title: "Time", unit: "UTC", header, value, show };
 }

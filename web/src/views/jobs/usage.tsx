@@ -42,7 +42,7 @@ const meanCpus = ({ used_cpu_ms, elapsed_s }: Measures) =>
 const COLUMNS: Column<Step>[] = [
   text("Step", (step) => step.id),
   text("Name", (step) => step.name),
-  text("State", (step) => step.state, { show: (step) => <JobState states={[step.state]} /> }),
+  text("State", (step) => step.state, { show: (step) => <JobState state={step.state} /> }),
   text("Nodes", (step) => step.nodes, MINOR),
   number("CPUs", (step) => step.cpus, count, MINOR),
   number("Elapsed", (step) => step.elapsed_s, duration),

@@ -20,6 +20,7 @@ type Text =
   | "qos"
   | "nodes"
   | "planned_nodes"
+  | "gres_per_node"
   | "requested"
   | "allocated"
   | "constraints"
@@ -35,6 +36,7 @@ type Text =
 
 export interface JobFacts extends Record<Text, string> {
   is_batch: boolean;
+  gpus: number;
   is_held: boolean;
   priority: number | null;
   output: string | null;

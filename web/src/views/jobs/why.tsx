@@ -14,6 +14,9 @@ interface Change {
   nodes: number | null;
   tasks: number | null;
   partition: string | null;
+  tres_per_job: string | null;
+  tres_per_node: string | null;
+  tres_per_task: string | null;
 }
 
 interface Explanation {
@@ -96,21 +99,22 @@ function Remedy({ text, change }: { text: string; change?: Change }) {
   const [words = "", command = ""] = text.split(": ");
   // Of an array, the command names only the tasks that wait.
   const id = /JobId=(\S+)/.exec(command)?.[1] ?? "";
-  const apply = ({ time_limit_minutes, nodes, tasks, partition }: Change) =>
-    request("POST", slurm(["job", id]), {
-      time_limit: time_limit_minutes ?? undefined,
-      minimum_nodes: nodes ?? undefined,
-      maximum_nodes: nodes ?? undefined,
-      tasks: tasks ?? undefined,
-      partition: partition ?? undefined,
+  const apply = ({ time_limit_minutes, nodes, ...others }: Change) => {
+    const values = Object.entries({
+      time_limit: time_limit_minutes,
+      minimum_nodes: nodes,
+      maximum_nodes: nodes,
+      ...others,
     });
+    return request("POST", slurm(["job", id]), Object.fromEntries(values.filter(([, value]) => value !== null)));
+  };
   return (
     <div class="note blue row">
       It would start now with {words}.
       <span class="end">
         {change && (
           <Action verb="Apply" object={words} run={() => apply(change)}>
-            This changes job {id}. A time limit that was lowered cannot be raised again by its owner.
+            This changes job {id}. Its script stays as it is, so it has to suit the new values.
             <pre>{command}</pre>
           </Action>
         )}

@@ -4,17 +4,18 @@ import { useQuery } from "../../api/query";
 import { may } from "../../api/session";
 import { count, energy, mebibytes, time } from "../../parts/format";
 import { Card, Facts, Heading, Loaded } from "../../parts/layout";
-import { expandRanges } from "../../parts/lists";
+import { jobHref } from "../../parts/links";
 import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
-import { idOf, type Job, JOB_FIELDS } from "../jobs/job";
 import { ConfirmDeadAction, FenceAction, NodeActions } from "./actions";
 import { NodeEvents, NodeFaults } from "./faults";
-import { HOLDER_COLUMNS, useHolders } from "./holders";
+import { type Holder, HOLDER_COLUMNS, useHolders } from "./holders";
 import { IdleGpus } from "./idle-gpus";
-import { Allocation, gpuCount, isResumable, type Node, NodeState } from "./node";
+import { Allocation, gpuCount, hasGpus, type Node, NodeState, useNodes } from "./node";
 
-interface FullNode extends Node {
+/** What only Slurm's record of a node has. */
+interface Details {
+  gres: string;
   sockets: number;
   cores: number;
   threads: number;
@@ -30,73 +31,62 @@ interface FullNode extends Node {
   reason_changed_at: number;
 }
 
-interface Socket {
-  index: number;
-  cores: { index: number; status: string[] }[];
-}
-
-/** `gres_detail` has the order of `allocation`. */
-interface PlacedJob extends Job {
-  gres_detail: string[];
-  job_resources: { nodes: { allocation: { name: string; sockets: Socket[] }[] } };
-}
-
-/** A query without a limit takes the request budget of the whole queue. */
-const JOBS_MAX = 5_000;
-
 export function NodeDetail({ name }: { name: string }) {
-  const query = useQuery<{ nodes: FullNode[] }>(slurm(["node", name]), "nodes");
-  const filter = ["job_state=RUNNING|SUSPENDED|COMPLETING", `job_resources.nodes.allocation.name=${name}`];
-  const placed = useQuery<{ jobs: PlacedJob[] }>(
-    slurm("jobs", { filter, fields: `${JOB_FIELDS},gres_detail,job_resources`, limit: JOBS_MAX }),
-    "nodes",
-  );
-  const holders = useHolders(name);
-  const waitsForProof = holders.data?.jobs.some((job) => job.waits_for === "proof");
+  const query = useNodes(name);
+  const record = useQuery<{ nodes: Details[] }>(slurm(["node", name]), "nodes");
+  const [node] = query.data?.nodes ?? [];
   return (
-    <Loaded query={query}>
-      {({ nodes: [node] }) =>
-        node && (
-          <>
-            <Heading title={`Node ${name}`} state={<NodeState node={node} />}>
-              {may("manage_nodes") && <NodeActions name={name} canResume={isResumable(node)} />}
-              {may("manage_cluster") && <FenceAction name={name} />}
-              {may("manage_nodes") && waitsForProof && <ConfirmDeadAction name={name} />}
-            </Heading>
-            {node.reason && (
-              <p class="note amber">
-                <bdi>{node.reason}</bdi>{" "}
-                <small>
-                  {node.reason_set_by_user} {time(node.reason_changed_at)}
-                </small>
-              </p>
-            )}
-            <div class="tiles">
-              <Allocation nodes={[node]} />
-            </div>
-            <Loaded query={placed}>{({ jobs }) => <Hardware node={node} jobs={jobs} />}</Loaded>
-            <Card title="Jobs" aside={<a href={link("history", { node: name })}>Earlier jobs</a>}>
-              <Loaded query={holders}>
-                {({ jobs }) => (
-                  <Table columns={HOLDER_COLUMNS} rows={jobs} empty="No job that you may see runs here." />
-                )}
-              </Loaded>
-            </Card>
-            {gpuCount(node.gres) > 0 && <IdleGpus node={name} />}
-            <NodeFaults name={name} />
-            <NodeEvents name={name} />
-            <Card title="Details">
-              <Facts of={factsOf(node)} />
-            </Card>
-          </>
-        )
-      }
+    <Loaded query={{ data: node && record.data?.nodes[0], error: record.error ?? query.error }}>
+      {(details) => node && <NodeView node={node} details={details} />}
     </Loaded>
   );
 }
 
-const factsOf = (node: FullNode) => ({
-  Partitions: node.partitions.join(", "),
+function NodeView({ node, details }: { node: Node; details: Details }) {
+  const { name } = node;
+  const holders = useHolders(name);
+  const waitsForProof = holders.data?.jobs.some((job) => job.waits_for === "proof");
+  return (
+    <>
+      <Heading title={`Node ${name}`} state={<NodeState node={node} />}>
+        {may("manage_nodes") && <NodeActions name={name} canResume={node.is_resumable} />}
+        {may("manage_cluster") && !node.is_being_fenced && <FenceAction name={name} />}
+        {may("manage_nodes") && waitsForProof && <ConfirmDeadAction name={name} />}
+      </Heading>
+      {node.is_being_fenced && (
+        <p class="note red">
+          A fence of this node is open. The node cannot be resumed until that fence has ended or is cancelled.{" "}
+          {may("manage_cluster") && <a href="#/fences">Fences</a>}
+        </p>
+      )}
+      {node.reason && (
+        <p class="note amber">
+          <bdi>{node.reason}</bdi>{" "}
+          <small>
+            {details.reason_set_by_user} {time(details.reason_changed_at)}
+          </small>
+        </p>
+      )}
+      <div class="tiles">
+        <Allocation nodes={[node]} />
+      </div>
+      <Loaded query={{ data: holders.data }}>{({ jobs }) => <Hardware {...{ node, details, jobs }} />}</Loaded>
+      <Card title="Jobs" aside={<a href={link("history", { node: name, days: 30 })}>Earlier jobs</a>}>
+        <Loaded query={holders}>
+          {({ jobs }) => <Table columns={HOLDER_COLUMNS} rows={jobs} empty="No job that you may see runs here." />}
+        </Loaded>
+      </Card>
+      {hasGpus(node) && <IdleGpus node={name} />}
+      <NodeFaults name={name} />
+      <NodeEvents name={name} />
+      <Card title="Details">
+        <Facts of={{ Partitions: node.partitions.join(", "), ...factsOf(details) }} />
+      </Card>
+    </>
+  );
+}
+
+const factsOf = (node: Details) => ({
   Features: node.active_features.join(", "),
   GRES: node.gres,
   "Threads per core": node.threads,
@@ -110,28 +100,26 @@ const factsOf = (node: FullNode) => ({
   Comment: node.comment,
 });
 
-function Hardware({ node, jobs }: { node: FullNode; jobs: PlacedJob[] }) {
-  const shares = jobs.map((job) => {
-    const { allocation } = job.job_resources.nodes;
-    const at = allocation.findIndex(({ name }) => name === node.name);
-    const gpus = [...(job.gres_detail[at] ?? "").matchAll(/(?:^|,)gpu[^,]*\(IDX:([^)]*)/g)].map((match) => match[1]);
-    return { id: idOf(job), sockets: allocation[at]?.sockets ?? [], gpus: expandRanges(gpus.join()) };
-  });
-  const hasCore = ({ cores }: Socket, core: number) =>
-    cores.some((it) => it.index === core && !it.status.includes("UNALLOCATED"));
-  const onCore = (socket: number, core: number) =>
-    shares.filter(({ sockets }) => sockets.some((it) => it.index === socket && hasCore(it, core)));
-  const onGpu = (gpu: number) => shares.filter(({ gpus }) => gpus.includes(`${gpu}`));
+function Hardware({ node, details: { sockets, cores }, jobs }: { node: Node; details: Details; jobs: Holder[] }) {
+  const onCore = (core: number) => jobs.filter((job) => job.cores.includes(core));
+  const onGpu = (gpu: number) => jobs.filter((job) => job.gpus.includes(gpu));
+  // A job keeps a GPU that was taken out of gres.conf.
+  const gpus = Math.max(gpuCount(node), ...jobs.flatMap((job) => job.gpus.map((gpu) => gpu + 1)));
   return (
     <Card title="Cores and GPUs" aside="With the jobs that you may see">
-      {gpuCount(node.gres) > 0 && <Units title="GPUs" noun="GPU" length={gpuCount(node.gres)} jobsOn={onGpu} />}
+      {gpus > 0 && <Units title="GPUs" noun="GPU" length={gpus} jobsOn={onGpu} />}
       <div class="stack cores">
         {/* A node that is configured only with CPUs has a socket for each core. */}
-        {node.cores === 1 ? (
-          <Units title="Cores" noun="Core" length={node.sockets} jobsOn={(socket) => onCore(socket, 0)} />
+        {cores === 1 ? (
+          <Units title="Cores" noun="Core" length={sockets} jobsOn={onCore} />
         ) : (
-          Array.from({ length: node.sockets }, (_, socket) => (
-            <Units title={`Socket ${socket}`} noun="Core" length={node.cores} jobsOn={(core) => onCore(socket, core)} />
+          Array.from({ length: sockets }, (_, socket) => (
+            <Units
+              title={`Socket ${socket}`}
+              noun="Core"
+              length={cores}
+              jobsOn={(core) => onCore(socket * cores + core)}
+            />
           ))
         )}
       </div>
@@ -160,7 +148,7 @@ function Units({
               {noun} {unit}
             </small>
             {jobsOn(unit).map(({ id }) => (
-              <a href={link(["jobs", id])}>Job {id}</a>
+              <a href={jobHref(id)}>Job {id}</a>
             ))}
           </li>
         ))}

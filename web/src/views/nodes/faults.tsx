@@ -3,6 +3,7 @@ import { muster } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { type Column, date, text } from "../../parts/column";
 import { Card } from "../../parts/layout";
+import { link } from "../../parts/route";
 import { Table } from "../../parts/table";
 
 interface Fault {
@@ -30,7 +31,7 @@ export function NodeFaults({ name }: { name: string }) {
   const faults = useQuery<{ faults: Fault[] }>(muster("faults", { nodes: name }), "nodes").data?.faults ?? [];
   if (!faults.length) return null;
   return (
-    <Card title="Last faults">
+    <Card title="Last faults" aside={<a href={link("history", { fault_node: name, days: 30 })}>Interrupted runs</a>}>
       <Table columns={COLUMNS} rows={faults} empty="" />
     </Card>
   );

@@ -14,6 +14,9 @@ export interface Holder {
   state: string;
   waits_for: "cleanup" | "time_limit" | "proof" | "itself" | "resume";
   end_ms: number | null;
+  /** This and the next: only in the answer for a single node. */
+  cores: number[];
+  gpus: number[];
 }
 
 export interface NamedNode {
@@ -47,7 +50,7 @@ const endOf = ({ waits_for, end_ms }: Holder) =>
 export const HOLDER_COLUMNS: Column<Holder>[] = [
   text("Job", (it) => it.id, { show: (it) => <JobLink id={it.id} /> }),
   text("Name", (it) => it.name, MINOR),
-  text("State", (it) => it.state, { show: (it) => <JobState states={[it.state]} /> }),
+  text("State", (it) => it.state, { show: (it) => <JobState state={it.state} /> }),
   text("User", (it) => it.user, MINOR),
   text("Ends", endOf),
 ];

@@ -19,9 +19,7 @@ import {
   CONDITIONS,
   freeGpus,
   gpuCount,
-  gpusIn,
   hasGpus,
-  isResumable,
   type Node,
   NodeState,
   useNodes,
@@ -40,7 +38,7 @@ const STATES = CONDITIONS.map(({ name }): [string, string] => [name, capitalized
 
 /** The value of the filter "gpu" for a free GPU of any type. */
 const ANY_TYPE = "*";
-const typesOf = (node: Node) => gpusIn(node.gres).flatMap((it) => it.type || []);
+const typesOf = (node: Node) => node.gpus.flatMap((it) => it.type || []);
 
 const NAME_AND_STATE: Column<Node>[] = [
   linked(
@@ -49,15 +47,15 @@ const NAME_AND_STATE: Column<Node>[] = [
     (node) => link(["nodes", node.name]),
     { width: 7 },
   ),
-  text("State", (node) => node.state.join("+"), { show: (node) => <NodeState node={node} />, width: 10 }),
+  text("State", (node) => node.state, { show: (node) => <NodeState node={node} />, width: 10 }),
 ];
-const CPUS_ALLOCATED = text<Node>("CPUs allocated", (node) => node.alloc_cpus, {
-  show: (node) => <Meter part={node.alloc_cpus} whole={node.cpus} />,
+const CPUS_ALLOCATED = text<Node>("CPUs allocated", (node) => node.allocated_cpus, {
+  show: (node) => <Meter part={node.allocated_cpus} whole={node.cpus} />,
   width: 7.5,
 });
 const SIZE: Column<Node>[] = [
   number("CPUs", (node) => node.cpus, count, { ...MINOR, width: 3.5 }),
-  number("Memory", (node) => node.real_memory, mebibytes, { ...MINOR, width: 5.5 }),
+  number("Memory", (node) => node.mem_mib, mebibytes, { ...MINOR, width: 5.5 }),
 ];
 const PARTITIONS_AND_REASON: Column<Node>[] = [
   text("Partitions", (node) => node.partitions.join(", "), { ...MINOR, width: 7 }),
@@ -67,12 +65,12 @@ const CPU_SITE_COLUMNS = [...NAME_AND_STATE, CPUS_ALLOCATED, ...SIZE, ...PARTITI
 const GPU_SITE_COLUMNS: Column<Node>[] = [
   ...NAME_AND_STATE,
   text("GPUs allocated", (node) => (hasGpus(node) ? allocatedGpus(node) : null), {
-    show: (node) => <Meter part={allocatedGpus(node)} whole={gpuCount(node.gres)} />,
+    show: (node) => <Meter part={allocatedGpus(node)} whole={gpuCount(node)} />,
     width: 7.5,
   }),
   { ...CPUS_ALLOCATED, ...MINOR },
   ...SIZE,
-  number("GPUs", (node) => gpuCount(node.gres) || null, count, { ...MINOR, width: 3.5 }),
+  number("GPUs", (node) => gpuCount(node) || null, count, { ...MINOR, width: 3.5 }),
   number("Free GPUs", (node) => (hasGpus(node) ? freeGpus(node) : null), count, { width: 5 }),
   text("GPU type", (node) => typesOf(node).join(", "), { ...MINOR, width: 5.5 }),
   ...PARTITIONS_AND_REASON,
@@ -83,7 +81,7 @@ export function Nodes() {
   const state = parameter("state");
   const gpu = parameter("gpu");
   const all = query.data?.nodes ?? [];
-  const search = parameter("search");
+  const search = parameter("search").trim();
   const wantsSwitches = parameter("by") === "switch" || search !== "";
   const topology = useQuery<{ groups: Switch[] }>(wantsSwitches && muster("topology"), "seldom");
   const leaves = useMemo(
@@ -95,16 +93,17 @@ export function Nodes() {
     (!state || conditionOf(node).name === state) &&
     (!gpu || freeGpus(node, gpu === ANY_TYPE ? undefined : gpu) > 0) &&
     (!search ||
-      matchesSearch(node.name, node.reason, node.gres, ...node.partitions, ...switchesOf(node)) ||
+      matchesSearch(node.name, node.reason, ...typesOf(node), ...node.partitions, ...switchesOf(node)) ||
       hasHost(search, node.name));
   const nodes = all.filter(matches);
-  const resumable = all.filter(isResumable);
+  const isLoaded = query.data && (!wantsSwitches || topology.path);
+  const resumable = all.filter((node) => node.is_resumable);
   const columns = all.some(hasGpus) ? GPU_SITE_COLUMNS : CPU_SITE_COLUMNS;
   return (
     <>
       <Heading title="Nodes">
         {may("manage_nodes") && <NodeActions canResume={resumable.length > 0} />}
-        <Export name="nodes" columns={columns} rows={() => nodes} />
+        <Export name="nodes" columns={columns} rows={isLoaded ? nodes : undefined} />
       </Heading>
       <div class="row filters">
         <Tabs

@@ -5,7 +5,7 @@ import { useWidth } from "../../parts/layout";
 import { groupBy } from "../../parts/lists";
 import { link } from "../../parts/route";
 import { colour, theme } from "../../parts/theme";
-import { allocatedGpus, conditionOf, CONDITIONS, fullness, gpuCount, type Node } from "./node";
+import { allocatedGpus, conditionOf, CONDITIONS, fullness, gpuCount, hasGpus, type Node, stateText } from "./node";
 
 /** `pitch` is the distance between squares in CSS pixels. */
 interface MapProps {
@@ -88,9 +88,9 @@ export function MapLegend({ nodes }: { nodes: Node[] }) {
 }
 
 function describe(node: Node) {
-  const { name, state, alloc_cpus, cpus, gres, reason } = node;
-  const gpus = gpuCount(gres) ? `, ${allocatedGpus(node)} of ${gpuCount(gres)} GPUs` : "";
-  return `${name}: ${capitalized(state.join(", "))}\n${alloc_cpus} of ${cpus} CPUs${gpus}\n${reason}`;
+  const { name, allocated_cpus, cpus, reason } = node;
+  const gpus = hasGpus(node) ? `, ${allocatedGpus(node)} of ${gpuCount(node)} GPUs` : "";
+  return `${name}: ${capitalized(stateText(node))}\n${allocated_cpus} of ${cpus} CPUs${gpus}\n${reason}`;
 }
 
 const sideOf = (pitch: number) => (pitch === PITCH_MAX ? pitch - 18 : Math.round(pitch * 0.86));

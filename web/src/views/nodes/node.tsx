@@ -1,5 +1,5 @@
 // A node as the map and lists show it.
-import { type Paged, slurm } from "../../api/paths";
+import { muster, type Paged } from "../../api/paths";
 import { useQuery } from "../../api/query";
 import { count, mebibytes, sum } from "../../parts/format";
 import { Badge, Gauge } from "../../parts/layout";
@@ -7,99 +7,60 @@ import type { Tone } from "../../parts/theme";
 
 export interface Node {
   name: string;
-  state: string[];
+  state: string;
+  condition: string;
   reason: string;
   partitions: string[];
   cpus: number;
-  alloc_cpus: number;
-  real_memory: number;
-  alloc_memory: number;
-  gres: string;
-  gres_used: string;
+  allocated_cpus: number;
+  mem_mib: number;
+  allocated_mem_mib: number;
+  gpus: { type: string; total: number; allocated: number; free: number }[];
+  is_busy: boolean;
+  is_drained: boolean;
+  is_lost: boolean;
+  is_being_fenced: boolean;
+  is_resumable: boolean;
 }
 
-/** A summary of Slurm's state and flags. `mark` is an SVG path in a square of 10, for those who cannot tell colours. */
+/** How a condition looks. `mark` is an SVG path in a square of 10, for those who cannot tell colours. */
 export interface Condition {
   name: string;
   tone: Tone;
-  flags: string[];
   mark?: Path2D;
 }
 
 type Amount = (node: Node) => number;
 
-const fields = "name,state,reason,partitions,cpus,alloc_cpus,real_memory,alloc_memory,gres,gres_used";
-/** Thousands of nodes have only a few different lists. */
-const parsedGres = new Map<string, { type: string; count: number }[]>();
-const IDLE: Condition = { name: "idle", tone: "green", flags: [] };
+const IDLE: Condition = { name: "idle", tone: "green" };
 
-/** The first that matches counts. */
+/** The worst comes first. */
 export const CONDITIONS: Condition[] = [
-  { name: "down", tone: "red", flags: ["DOWN", "FAIL", "ERROR", "INVALID_REG"], mark: new Path2D("M3 3l4 4M7 3L3 7") },
-  { name: "drain", tone: "amber", flags: ["DRAIN"], mark: new Path2D("M7.5 2.5l-5 5") },
-  {
-    name: "power saving",
-    tone: "grey",
-    flags: ["POWERED_DOWN", "POWERING_DOWN", "POWERING_UP"],
-    mark: new Path2D("M4.5 5h1"),
-  },
-  { name: "not responding", tone: "red", flags: ["NOT_RESPONDING", "UNKNOWN"], mark: new Path2D("M5 2v4M5 7v1") },
-  { name: "allocated", tone: "blue", flags: ["ALLOCATED"] },
-  { name: "mixed", tone: "blue", flags: ["MIXED", "COMPLETING"] },
-  {
-    name: "reserved",
-    tone: "violet",
-    flags: ["RESERVED", "MAINTENANCE", "FUTURE"],
-    mark: new Path2D("M2 4h6M2 6.5h6"),
-  },
+  { name: "down", tone: "red", mark: new Path2D("M3 3l4 4M7 3L3 7") },
+  { name: "drain", tone: "amber", mark: new Path2D("M7.5 2.5l-5 5") },
+  { name: "power_saving", tone: "grey", mark: new Path2D("M4.5 5h1") },
+  { name: "not_responding", tone: "red", mark: new Path2D("M5 2v4M5 7v1") },
+  { name: "reserved", tone: "violet", mark: new Path2D("M2 4h6M2 6.5h6") },
+  { name: "allocated", tone: "blue" },
+  { name: "mixed", tone: "blue" },
   IDLE,
 ];
 
-export const useNodes = () => useQuery<{ nodes: Node[] }>(slurm("nodes", { fields }), "nodes");
-export const conditionOf = ({ state }: Node) =>
-  CONDITIONS.find((it) => state.some((flag) => it.flags.includes(flag))) ?? IDLE;
-export const isResumable = ({ state, reason }: Node) =>
-  reason !== "" || state.some((flag) => /^(DOWN|DRAIN|FAIL|NOT_RESPONDING|REBOOT_|POWER(ING)?_DOWN)/.test(flag));
-export const NodeState = ({ node }: { node: Node }) => (
-  <Badge tone={conditionOf(node).tone} text={node.state.join(", ")} />
-);
+export const useNodes = (nodes?: string) => useQuery<{ nodes: Node[] }>(muster("nodes", { nodes }), "nodes");
+export const conditionOf = (node: Node) => CONDITIONS.find((it) => it.name === node.condition) ?? IDLE;
+export const stateText = (node: Node) => node.state.replaceAll("+", ", ");
+export const NodeState = ({ node }: { node: Node }) => <Badge tone={conditionOf(node).tone} text={stateText(node)} />;
 
-/** The GPUs of "gpu:a100:4(S:0-1),gpu:2,nic:1". Those without a type have the empty one. */
-export function gpusIn(gres: string) {
-  const known = parsedGres.get(gres);
-  if (known) return known;
-  const matches = [...gres.matchAll(/(?:^|,)gpu:(?:([^:,]+?):)??(\d+)(?=\(|,|$)/g)];
-  const gpus = matches.map(([, type = "", count]) => ({ type: type === "(null)" ? "" : type, count: Number(count) }));
-  parsedGres.set(gres, gpus);
-  return gpus;
-}
-
+export const hasGpus = (node: Node) => node.gpus.length > 0;
+export const gpuCount = (node: Node) => sum(node.gpus, (it) => it.total);
+export const allocatedGpus = (node: Node) => sum(node.gpus, (it) => it.allocated);
 /** Without `type`, all GPUs count. */
-export const gpuCount = (gres: string, type?: string) =>
-  sum(gpusIn(gres), (it) => (type === undefined || it.type === type ? it.count : 0));
-
-export const hasGpus = (node: Node) => gpuCount(node.gres) > 0;
-
-/** It includes each GPU of which a job has a part, because no other job can get that GPU as a whole. */
-export const allocatedGpus = (node: Node, type?: string) =>
-  Math.min(gpuCount(node.gres, type), gpuCount(node.gres_used, type) + sharedGpus(node.gres_used, type));
-
-/** "shard:a100:3(2/4,0/4,1/4)" gives 2. Shards without a type may be on a GPU of any type. */
-function sharedGpus(gresUsed: string, type?: string) {
-  const pools = [...gresUsed.matchAll(/(?:^|,)(?:shard|mps):(?:([^:,]+):)?\d+\(([\d/,]+)\)/g)];
-  const ofType = pools.filter(([, own]) => type === undefined || own === undefined || own === type);
-  return sum(ofType, ([, , parts = ""]) => parts.split(",").filter((part) => parseInt(part) > 0).length);
-}
-
-/** The GPUs that a job could get now: the node is in service, and has a CPU left. */
-export function freeGpus(node: Node, type?: string) {
-  const isOpen = node.gres && ["idle", "mixed"].includes(conditionOf(node).name) && node.alloc_cpus < node.cpus;
-  return isOpen ? gpuCount(node.gres, type) - allocatedGpus(node, type) : 0;
-}
+export const freeGpus = (node: Node, type?: string) =>
+  sum(node.gpus, (it) => (type === undefined || it.type === type ? it.free : 0));
 
 /** A node is as full as its CPUs or its GPUs, whichever are fuller. */
 export const fullness = (node: Node) =>
-  Math.max(node.alloc_cpus / node.cpus, hasGpus(node) ? allocatedGpus(node) / gpuCount(node.gres) : 0);
+  Math.max(node.allocated_cpus / node.cpus, hasGpus(node) ? allocatedGpus(node) / gpuCount(node) : 0);
 
 /** The CPUs or the GPUs of some nodes. */
 export interface Load {
@@ -115,13 +76,12 @@ export const cpuLoad = (nodes: Node[]) =>
     nodes,
     "CPU",
     (node) => node.cpus,
-    (node) => node.alloc_cpus,
+    (node) => node.allocated_cpus,
   );
-export const gpuLoad = (nodes: Node[]) =>
-  loadOf(nodes.filter(hasGpus), "GPU", (node) => gpuCount(node.gres), allocatedGpus);
+export const gpuLoad = (nodes: Node[]) => loadOf(nodes.filter(hasGpus), "GPU", gpuCount, allocatedGpus);
 
 function loadOf(nodes: Node[], unit: Load["unit"], total: Amount, allocated: Amount): Load {
-  const out = nodes.filter((node) => ["down", "drain", "not responding"].includes(conditionOf(node).name));
+  const out = nodes.filter((node) => ["down", "drain", "not_responding"].includes(node.condition));
   return {
     unit,
     total: sum(nodes, total),
@@ -144,8 +104,8 @@ export function Allocation({ nodes, href }: { nodes: Node[]; href?: string }) {
       {gauge(cpuLoad(nodes))}
       <Gauge
         title="Memory allocated"
-        part={sum(nodes, (it) => it.alloc_memory)}
-        whole={sum(nodes, (it) => it.real_memory)}
+        part={sum(nodes, (it) => it.allocated_mem_mib)}
+        whole={sum(nodes, (it) => it.mem_mib)}
         format={mebibytes}
         href={href}
       />
@@ -153,15 +113,12 @@ export function Allocation({ nodes, href }: { nodes: Node[]; href?: string }) {
   );
 }
 
-/** Whether the site or one partition has GPUs. It fetches only the different kinds of nodes, and no list of nodes. */
-export function useGpuPresence(partition = ""): "loading" | "unknown" | "present" | "absent" {
-  const { data, error } = useQuery<Paged>(slurm("nodes", { count_by: "gres,partitions", limit: 0 }), "seldom");
-  // PrivateData=nodes gives an error or no nodes.
+/** Whether the site or some partitions have GPUs. It fetches no list of nodes. */
+export function useGpuPresence(partitions = ""): "loading" | "unknown" | "present" | "absent" {
+  const names = partitions.match(/[^,\s]+/g);
+  const filter = ["gpus.total>0", names ? `partitions=${names.join("|")}` : ""];
+  const { data, error } = useQuery<Paged>(muster("nodes", { filter, limit: 0 }), "seldom");
+  // PrivateData=nodes gives an error.
   if (!data) return error ? "unknown" : "loading";
-  if (!data.page.total) return "unknown";
-  const isPresent = data.page.counts.some(
-    ({ values: [gres = "", partitions = ""] }) =>
-      gpuCount(gres) > 0 && (!partition || partitions.split(",").includes(partition)),
-  );
-  return isPresent ? "present" : "absent";
+  return data.page.total ? "present" : "absent";
 }

@@ -1,18 +1,18 @@
 // The nodes, reasons and jobs that a dialog will change.
 import { useEffect, useState } from "preact/hooks";
 import { messageOf } from "../../api/answer";
-import { Field } from "../../parts/form";
+import { ERRORS, Field } from "../../parts/form";
 import { plural } from "../../parts/format";
 import { bounded } from "../../parts/layout";
 import { commonDrain } from "./common-drain";
-import { byReason, type Holders, holdersPath, type NamedNode, namesOf, summaryOf, useHolders } from "./holders";
+import { byReason, type Holders, type NamedNode, namesOf, summaryOf, useHolders } from "./holders";
 import { type Change, CHOSEN } from "./service";
 
 const NAMED_JOBS_MAX = 20;
-const KEEPS_REASON = "These nodes keep their reason, unless you choose it to be replaced:";
+const SKIPPED = "These nodes are out of service. They are skipped, unless you choose to replace their reason:";
 const CHOICES: Record<Change, string> = {
-  DRAIN: KEEPS_REASON,
-  DOWN: KEEPS_REASON,
+  DRAIN: SKIPPED,
+  DOWN: SKIPPED,
   RESUME: "Only the chosen nodes are resumed:",
   REBOOT: "These nodes reboot only if you choose them. They then lose their reason, and may return to service:",
 };
@@ -21,14 +21,14 @@ const CHOICES: Record<Change, string> = {
 export function Preview({ list, change }: { list?: string; change: Change }) {
   const [typed, setTyped] = useState("");
   const nodes = list ?? typed.trim();
-  const query = useHolders(nodes);
-  const { data, error }: typeof query = query.path === holdersPath(nodes) ? query : {};
+  const { data, error } = useHolders(nodes);
   return (
     <>
       {!list && (
         <Field
           label="Nodes"
           name="nodes"
+          errors={ERRORS.nodes}
           required
           placeholder="n[1-4],gpu7"
           onInput={(event) => setTyped(event.currentTarget.value)}

@@ -1,33 +1,39 @@
 // How far each drain is.
+import { plural } from "../../parts/format";
 import { Card, Meter } from "../../parts/layout";
-import { groupBy } from "../../parts/lists";
+import { NodeLinks } from "../../parts/links";
+import { foldHosts, groupBy } from "../../parts/lists";
 import { summaryOf, useHolders } from "./holders";
 import type { Node } from "./node";
 
-/** Each drain that is shown asks for its jobs. */
-const DRAINS_MAX = 5;
+/** So many drains ask for their jobs. */
+const ASKING_DRAINS_MAX = 5;
 /** The names must fit into a URL. */
 const ASKED_NODES_MAX = 200;
 
-const isBusy = (node: Node) => node.alloc_cpus > 0 || node.state.includes("COMPLETING");
+const isBusy = (node: Node) => node.is_busy;
 
 /** Nodes with the same reason are one drain. Those that still wait for jobs come first. */
 export function DrainProgress({ nodes }: { nodes: Node[] }) {
-  const drains = [...groupBy(nodes, (node) => (node.state.includes("DRAIN") ? [node.reason] : []))];
+  const drains = [...groupBy(nodes, (node) => (node.is_drained ? [node.reason] : []))];
   drains.sort(([, a], [, b]) => Number(b.some(isBusy)) - Number(a.some(isBusy)) || b.length - a.length);
   if (!drains.length) return null;
   return (
-    <Card title="Drains">
-      {drains.slice(0, DRAINS_MAX).map(([reason, members]) => (
-        <Drain key={reason} reason={reason} nodes={members} />
-      ))}
+    <Card title="Drains" aside={plural(drains.length, "reason")}>
+      <div class="stack drains">
+        {drains.map(([reason, members], at) => (
+          <Drain key={reason} reason={reason} nodes={members} asksForJobs={at < ASKING_DRAINS_MAX} />
+        ))}
+      </div>
     </Card>
   );
 }
 
-function Drain({ reason, nodes }: { reason: string; nodes: Node[] }) {
+function Drain({ reason, nodes, asksForJobs }: { reason: string; nodes: Node[]; asksForJobs: boolean }) {
   const busy = nodes.filter(isBusy);
-  const holders = useHolders(busy.length > ASKED_NODES_MAX ? "" : busy.map((it) => it.name).join()).data;
+  const holders = useHolders(
+    !asksForJobs || busy.length > ASKED_NODES_MAX ? "" : busy.map((it) => it.name).join(),
+  ).data;
   const done = nodes.length - busy.length;
   return (
     <div class="pairs">
@@ -35,7 +41,10 @@ function Drain({ reason, nodes }: { reason: string; nodes: Node[] }) {
         <b>
           <bdi>{reason}</bdi>
         </b>{" "}
-        <small>{busy.length ? holders && summaryOf(holders.jobs) : "No job is left."}</small>
+        <small>
+          on <NodeLinks list={foldHosts(nodes.map((it) => it.name))} />.{" "}
+          {busy.length ? holders && summaryOf(holders.jobs) : "No job is left."}
+        </small>
       </span>
       <Meter
         part={done}

@@ -1,4 +1,4 @@
-// Changes a list of nodes. A node of the list loses its reason only if the user has chosen that reason in the dialog.
+// Changes a list of nodes. A node that has a reason is changed only if the user has chosen that reason in the dialog.
 import { request } from "../../api/connection";
 import { muster, slurm } from "../../api/paths";
 import type { Values } from "../../parts/form";
@@ -9,6 +9,7 @@ export type Change = "DRAIN" | "DOWN" | "RESUME" | "REBOOT";
 /** Begins the name of a field that chooses the nodes with a reason. */
 export const CHOSEN = "chosen:";
 
+/** Returns a remark about the nodes that were skipped. */
 export async function changeNodes(change: Change, list: string, values: Values) {
   if (values.unlisted) return send(change, list, values);
   // A node may have got a reason since the dialog has shown it.
@@ -16,13 +17,10 @@ export async function changeNodes(change: Change, list: string, values: Values) 
   if (nodes.length === 1 || !byReason(nodes).size) return send(change, list, values);
   const isChosen = (node: NamedNode) => (node.reason ? CHOSEN + node.reason in values : change !== "RESUME");
   const chosen = nodes.filter(isChosen);
-  if (change === "DRAIN" || change === "DOWN") {
-    const others = nodes.filter((it) => !isChosen(it) && (change === "DOWN" || !it.is_drained));
-    for (const [reason, members] of byReason(others)) await send(change, namesOf(members), { reason });
-    if (others.length && !chosen.length) return;
-  }
   if (!chosen.length) throw new Error("No node would change. Choose at least one reason.");
   await send(change, namesOf(chosen), values);
+  const skipped = nodes.filter((it) => it.reason && !isChosen(it));
+  return skipped.length ? `Skipped, and still out of service: ${namesOf(skipped)}.` : undefined;
 }
 
 async function send(change: Change, nodes: string, { reason, asap }: Values) {

@@ -230,6 +230,7 @@ impl Processes {
         let mut command = Command::new(program);
         command.env_clear().envs(KEPT_VARIABLES.iter().filter_map(|name| Some((name, std::env::var_os(name)?))));
         command.env("SLURM_CONF", self.folder.join("slurm.conf")).env("MUSTER_HOME", self.folder.join("home"));
+        command.env("MUSTER_COMMANDS_DIR", self.root.join("bin"));
         command.envs(self.variables.iter().cloned());
         command.current_dir(&self.folder).stdin(Stdio::null()).process_group(0);
         command

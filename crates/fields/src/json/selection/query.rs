@@ -94,6 +94,17 @@ impl Selection {
         Ok(Some(selection))
     }
 
+    /// All records with all their fields.
+    pub fn all(list: &'static str) -> Self {
+        let (filters, sort, count_by) = Default::default();
+        Self { list, fields: Fields::default(), filters, sort, count_by, offset: 0, limit: u32::MAX as usize }
+    }
+
+    /// Whether it reads or writes this member of a record.
+    pub fn needs(&self, key: &str) -> bool {
+        self.fields.below(key).is_some() || self.columns().any(|path| path == key)
+    }
+
     /// The paths whose values it reads.
     pub fn columns(&self) -> impl Iterator<Item = &str> {
         let sorted = self.sort.iter().map(|(path, _)| path);

@@ -81,6 +81,16 @@ impl Draft {
         Ok((DescribedJob { spec, script: self.script, environment, user: String::new(), group }, warnings))
     }
 
+    /// The option that gives this error of [`Draft::into_job`] by itself.
+    pub fn option_with(&self, error: &str, context: &SubmitContext<'_>) -> Option<&str> {
+        let gives_it = |(name, value): &(&String, &String)| {
+            let alone = Self { options: [((*name).clone(), (*value).clone())].into(), ..Self::default() };
+            let merged = Merged::with_lines(Options::new(), &alone, &Self::default());
+            alone.build(&merged, "", context).errors.iter().any(|it| it == error)
+        };
+        self.options.iter().find(gives_it).map(|(name, _)| name.as_str())
+    }
+
     /// `command` is the path of the script, which gives the job its default name.
     pub(super) fn build(&self, merged: &Merged, command: &str, context: &SubmitContext<'_>) -> Built {
         let of_job = merged.in_force.iter().filter(|setting| !OF_COMMAND.contains(&setting.name.as_str()));

@@ -10,7 +10,9 @@ mod stored_options;
 mod submit_line;
 #[cfg(test)]
 mod tests;
+mod wrapped;
 
 pub use job::{Draft, SubmitContext};
 pub use old_job::OldDraft;
 pub use options::Merged;
+pub use wrapped::wrapped_script;

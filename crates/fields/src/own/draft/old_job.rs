@@ -8,6 +8,7 @@ use super::job::{Draft, SubmitContext};
 use super::options::{Merged, Options, are_rivals, lines, replace};
 use super::stored_options::STORED_OPTIONS;
 use super::submit_line;
+use super::wrapped::{wrapped_command, wrapped_script};
 use crate::own::job_records::{JobRecords, has_ended_badly};
 use crate::own::job_view::tasks;
 use crate::records::Job;
@@ -16,7 +17,7 @@ use crate::records::Job;
 #[derive(Serialize, JsonSchema)]
 pub struct OldDraft {
     pub(super) draft: Draft,
-    /// What the user should check.
+    /// What the user should check. If the script is missing, the first one says so.
     pub(super) remarks: Vec<String>,
     /// Whether the cluster still has the job's environment.
     pub has_environment: bool,
@@ -26,14 +27,23 @@ impl OldDraft {
     /// `read_from` is the file of a script that was not kept. `gid` is the user's primary group.
     pub fn of(
         records: &JobRecords,
-        script: String,
+        mut script: String,
         read_from: Option<&str>,
         gid: u32,
         context: &SubmitContext<'_>,
     ) -> Self {
         let spec = as_asked(records.first());
-        let typed = submit_line::read(&spec, &script);
+        let has_script = !script.is_empty();
         let mut remarks = Vec::from_iter(script_remark(&script, read_from));
+        if !has_script
+            && spec.command.is_empty()
+            && !submit_line::is_cut(&spec)
+            && let Some((command, remark)) = wrapped_command(&spec, context)
+        {
+            script = wrapped_script(&command);
+            remarks = vec![remark];
+        }
+        let typed = submit_line::read(&spec, &script);
         let mut draft = Draft { script, options: typed.options, arguments: spec.exec.args.clone(), ..Draft::default() };
         let has_lost_arguments = draft.arguments.is_empty() && typed.operands.len() > 1;
         if has_lost_arguments {

@@ -27,7 +27,7 @@ pub(super) struct SubmitLine {
 pub(super) fn read(spec: &JobSpec, script: &str) -> SubmitLine {
     let wrapped = script.split_once("sbatch --wrap.\n\n").and_then(|(_, text)| text.strip_suffix('\n'));
     let mut words = words(spec, wrapped.unwrap_or_default());
-    let is_cut = spec.submit_line.len() >= CUT_LINE_BYTES;
+    let is_cut = is_cut(spec);
     if is_cut {
         words.pop();
     }
@@ -48,6 +48,11 @@ pub(super) fn read(spec: &JobSpec, script: &str) -> SubmitLine {
     }
     parsed.options.retain(|found| !NOT_REPEATED.contains(&found.means()));
     SubmitLine { options: last_of_each(parsed.options), operands: parsed.operands, is_whole }
+}
+
+/// Whether the end of the line may be missing.
+pub(super) fn is_cut(spec: &JobSpec) -> bool {
+    spec.submit_line.len() >= CUT_LINE_BYTES
 }
 
 /// The line with which sbatch would submit this job. So the job can be submitted again in its turn.

@@ -79,11 +79,39 @@ fn a_line_counts_that_was_corrected_in_the_file() {
 fn words_of_a_comment_or_a_wrapped_command_are_no_options() {
     let submit_line = "sbatch --comment try -n4 --begin=noon --wrap make -k".to_owned();
     let spec = JobSpec { submit_line, ..job_of("--comment='try -n4'") };
-    for (script, remarks) in [("#!/bin/sh\n# sbatch --wrap.\n\nmake -k\n", 0), ("", 2)] {
+    for (script, remarks) in [("#!/bin/sh\n# sbatch --wrap.\n\nmake -k\n", 0), ("", 1)] {
         let old = draft_of(spec.clone(), script.to_owned(), None);
         assert_eq!(Vec::from_iter(old.draft.options.into_keys()), ["begin", "comment"]);
         assert_eq!(old.remarks.len(), remarks);
     }
+}
+
+#[test]
+fn a_wrapped_command_comes_back_from_the_command_line() {
+    for (line, options, command) in [
+        ("-t 5 --wrap echo 'a  b' | wc -c", "-t 5", "echo 'a  b' | wc -c"),
+        ("--wrap=hostname -J two -t 5 --parsable", "-J two -t 5", "hostname"),
+        ("--wrap train.py -n 4 -t 5", "-t 5", "train.py -n 4"),
+        ("-n 2 --wrap make -k -v", "-n 2", "make -k -v"),
+        ("-c 2 --wrap snakemake -c 2", "-c 2", "snakemake -c 2"),
+    ] {
+        let spec = JobSpec { submit_line: format!("sbatch {line}"), ..job_of(options) };
+        assert_eq!(draft_of(spec, String::new(), None).draft.script, wrapped_script(command), "{line}");
+    }
+}
+
+#[test]
+fn words_of_a_wrapped_command_that_may_be_options_are_named() {
+    let spec = JobSpec { submit_line: "sbatch --wrap echo hi --export=ALL".into(), ..job_of("") };
+    assert!(draft_of(spec, String::new(), None).remarks[0].contains("If \"--export=ALL\" was meant for sbatch"));
+}
+
+#[test]
+fn an_error_is_traced_to_its_option() {
+    let options = [("time", "soon"), ("mem", "4G")].map(|(name, value)| (name.to_owned(), value.to_owned())).into();
+    let draft = Draft { script: script(""), options, directory: "/d".to_owned(), ..Draft::default() };
+    let Err(error) = draft.clone().into_job(&Draft::default(), None, b"", &context()) else { panic!("it is accepted") };
+    assert_eq!(draft.option_with(&error, &context()), Some("time"));
 }
 
 #[test]

@@ -9,3 +9,4 @@ mod tests;
 
 pub use report::{Failures, InterruptedRuns, StandstillHours};
 pub use sums::FailureSums;
+pub(super) use sums::fault_of;

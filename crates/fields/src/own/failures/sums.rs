@@ -146,9 +146,8 @@ impl FailureSums {
         if interruption.ended_ms == 0 || !self.scope.period_ms.contains(&interruption.ended_ms) {
             return;
         }
-        let name = KINDS.iter().find(|(kind, _)| *kind == interruption.kind()).map(|(_, name)| *name);
-        let node = if interruption.is_fault_of_node() { interruption.node.as_str() } else { "" };
-        self.add_to_rows(name.unwrap_or(UNKNOWN_CAUSE), node, sum);
+        let (cause, node) = cause_and_node(interruption);
+        self.add_to_rows(cause, node, sum);
     }
 
     /// `node` is empty if no node is known to be at fault.
@@ -179,6 +178,22 @@ impl RunSink for FailureSums {
             self.add_to_rows(UNKNOWN_CAUSE, &attempt.failed_node, sum);
         }
     }
+}
+
+/// The rows of the report in which this run counts: its cause, and its node if one was at fault.
+pub(in crate::own) fn fault_of(job: &Job) -> Option<(&'static str, &str)> {
+    let attempt = job.attempt().filter(|_| has_begun(&job.row))?;
+    match &attempt.interruption {
+        Some(interruption) => Some(cause_and_node(interruption)),
+        None if is_unexplained_failure(job) => Some((UNKNOWN_CAUSE, &attempt.failed_node)),
+        None => None,
+    }
+}
+
+fn cause_and_node(interruption: &Interruption) -> (&'static str, &str) {
+    let name = KINDS.iter().find(|(kind, _)| *kind == interruption.kind()).map(|(_, name)| *name);
+    let node = if interruption.is_fault_of_node() { interruption.node.as_str() } else { "" };
+    (name.unwrap_or(UNKNOWN_CAUSE), node)
 }
 
 /// Of a heterogeneous job, only the component with the failed node has the interruption, and counts.

@@ -18,9 +18,11 @@ const CPUS: [JobField; 7] = [
 ];
 
 /// The other fields that can give the job more CPUs or memory.
-const OTHER_SIZES: [JobField; 9] = [
+const OTHER_SIZES: [JobField; 11] = [
     JobField::Memory,
     JobField::Gres,
+    JobField::TresPerJob,
+    JobField::TresPerTask,
     JobField::Sharing,
     JobField::RequiredNodes,
     JobField::Features,

@@ -4,8 +4,9 @@ use std::sync::Arc;
 
 use muster_dialect::errno;
 use muster_dialect::state::JobState;
+use muster_dialect::tres::GresRequest;
 use muster_proto::durable::{
-    Answer, Defaults, HoldKind, JobField, JobKind, JobRow, JobSpec, JobTarget, Origin, Timing, UpdateJob,
+    Answer, Defaults, HoldKind, JobField, JobKind, JobRow, JobSpec, JobTarget, Origin, Request, Timing, UpdateJob,
     command::Body, dependency_term,
 };
 
@@ -15,6 +16,7 @@ use super::update_fields::{Changes, Until};
 use crate::cluster::bounds;
 use crate::cluster::budget::Budget;
 use crate::cluster::command_result::{CommandResult, Refusal, done, is_admin};
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::target::SomeOf;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
@@ -100,7 +102,7 @@ impl Cluster {
     pub fn class_after_update(&self, job: &Job, update: &UpdateJob) -> Option<JobClass> {
         let owner = &job.spec().identity;
         let origin = Origin { uid: owner.uid, user_name: owner.user_name.clone(), ..Origin::default() };
-        let changes = &Changes::of(update).ok()?;
+        let changes = &self.changes_of(update).ok()?;
         self.check_rights(&origin, changes, job).ok()?;
         let mut spec = self.changed_spec(&origin, job, changes).ok()?;
         check_timing(changes, &spec.timing, self.now_ms()).ok()?;
@@ -110,9 +112,21 @@ impl Cluster {
         Some(JobClass::of(&spec))
     }
 
+    fn changes_of<'a>(&self, command: &'a UpdateJob) -> Result<Changes<'a>, Refusal> {
+        let changes = Changes::of(command)?;
+        let has_gpus = changes.has(JobField::TresPerJob) || changes.has(JobField::TresPerTask);
+        if has_gpus && !self.has(Feature::UpdatesOfGpus) {
+            return Err(errno::ESLURM_NOT_SUPPORTED.into());
+        }
+        Ok(changes)
+    }
+
     fn changed_spec(&self, origin: &Origin, job: &Job, changes: &Changes<'_>) -> Result<JobSpec, Refusal> {
         let mut spec = job.spec().clone();
         changes.apply(&mut spec);
+        if changes.has(JobField::TresPerJob) && has_nodes_without_gpus(&spec.request) {
+            return Err(Denial::Gres.into());
+        }
         self.change_cpus(&mut spec, changes);
         if let Some(defaults) = &mut spec.defaults {
             defaults.follows_limits &= !changes.has_time_limit();
@@ -148,7 +162,7 @@ impl Cluster {
 
     /// Checks the new values as far as they do not depend on a record, and resolves their names: once for all records.
     fn prepared(&self, command: &UpdateJob) -> Result<UpdateJob, Refusal> {
-        let changes = Changes::of(command)?;
+        let changes = self.changes_of(command)?;
         if changes.has(JobField::Reboot) && changes.spec.reboot != 0 {
             self.require_reboot_program()?;
         }
@@ -219,6 +233,8 @@ impl Cluster {
             || old.identity.uid != origin.uid && PERSONAL.into_iter().any(|field| changes.has(field))
             || changes.has(JobField::TimeLimit) && limit(new) > limit(old) && !self.owner_may_extend(job, changes)
             || changes.has(JobField::Nice) && new.policy.nice < least_nice
+            || changes.has(JobField::TresPerJob) && !is_within(&new.request.tres_per_job, &old.request.tres_per_job)
+            || changes.has(JobField::TresPerTask) && !is_within(&new.request.tres_per_task, &old.request.tres_per_task)
             || releases && hold == HoldKind::Admin
         {
             return Err(errno::ESLURM_ACCESS_DENIED.into());
@@ -372,4 +388,19 @@ fn check_timing(changes: &Changes<'_>, timing: &Timing, now_ms: u64) -> Result<(
         () => return Ok(()),
     };
     Err(error.into())
+}
+
+/// An owner may only lower these counts, so that a submit filter need not check them at an update.
+fn is_within(new: &str, old: &str) -> bool {
+    let [new, old] = [new, old].map(|list| GresRequest::parse_list(list).unwrap_or_default());
+    let is_lower = |(new, old): (&GresRequest, &GresRequest)| {
+        (&new.name, &new.kind) == (&old.name, &old.kind) && new.count <= old.count
+    };
+    new.len() <= old.len() && new.iter().zip(&old).all(is_lower)
+}
+
+/// sbatch refuses such a request.
+fn has_nodes_without_gpus(request: &Request) -> bool {
+    let gpus = GresRequest::gpus(&GresRequest::parse_list(&request.tres_per_job).unwrap_or_default());
+    (1..request.min_nodes.into()).contains(&gpus)
 }

@@ -71,6 +71,8 @@ const RULES: &[FieldRule] = rules! {
     Cores until Started: request.cores_per_socket;
     Threads until Started: request.threads_per_core;
     Gres until Started: request.tres_per_node;
+    TresPerJob until Started: request.tres_per_job;
+    TresPerTask until Started: request.tres_per_task;
     TmpDisk until Started: request.tmp_disk_mib;
     Contiguous until Started: request.contiguous;
     CpusPerTask until Started: request.cpus_per_task;

@@ -6,6 +6,7 @@ use muster_dialect::errno;
 use muster_proto::durable::{PutReservation, ReservationFlag as Flag, ReservationRow, ReservedNode};
 
 use crate::cluster::command_result::Refusal;
+use crate::cluster::feature::Feature;
 use crate::cluster::lifecycle::reserved_nodes::indexes;
 use crate::cluster::tables::cluster::Cluster;
 use crate::placement::blocks::closest;
@@ -160,6 +161,7 @@ impl Cluster {
             (count, _) if count as usize > all && !row.features.is_empty() => {
                 return Err(errno::ESLURM_REQUESTED_NODE_CONFIG_UNAVAILABLE.into());
             }
+            (count, _) if self.has(Feature::WholeNodeCounts) => count as usize,
             (count, _) => all.min(count as usize),
         };
         let count = count.max(least);
