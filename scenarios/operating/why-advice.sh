@@ -74,7 +74,7 @@ done
 must scontrol update NodeName='n[2-4]' State=RESUME
 
 # A script's srun works with the fewer GPUs of the advice.
-submit bob -N4 --gpus-per-node=1 -t 60
+submit bob -N4 --gpus-per-node=1 -t 20
 await_state "$JOB" RUNNING
 submit alice -n2 --gpus-per-task=2 -t 10 -o "$WORK/fewer.out" --wrap 'srun printenv SLURM_GPUS_PER_TASK'
 await 15 '*1 GPU per task*' why
