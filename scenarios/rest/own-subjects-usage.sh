@@ -21,7 +21,10 @@ read -r ACCOUNT USED SINCE UNTIL < <(got '.accounts[0] as $it | ($it.used_s | in
 must_api "$ROOT" GET "usage?period=hour&accounts=$ACCOUNT&since=$SINCE&until=$UNTIL"
 expect "[$USED]" "$(got '[.accounts[].used_s | add]')"
 
-for query in since=0 until=0 since=-1 until=99999999999999999999 period=week tres=none; do
+must_api "$ROOT" GET "usage?period=week&accounts=$ACCOUNT&since=$SINCE&until=$UNTIL"
+expect "[$USED]" "$(got '[.accounts[].used_s | add]')" "the same day within its week"
+
+for query in since=0 until=0 since=-1 until=99999999999999999999 period=year tres=none; do
   api "$ROOT" GET "usage?$query"
   expect_error 422 9202 "$query"
 done
