@@ -33,9 +33,7 @@ follow_advice -N4 -n16
 
 submit alice -p short -t 60
 expect_part 'its time limit is above that of the partition (it allows 00:10:00).' "$(why)"
-expect_match '.*TimeLimit=10' "$(why | grep TimeLimit=)"
 cancel "$JOB"
-follow_advice -p short -N2 -t 5
 
 # A reservation of another user begins soon.
 add_reservation course Users=bob Nodes='n[2-4]' StartTime=now+40minutes Duration=60

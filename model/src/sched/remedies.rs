@@ -150,9 +150,8 @@ impl<'a> Remedies<'a> {
     }
 
     /// A changed job also changes the plan: another job can get its planned start, or it gets one in another of its partitions.
-    /// A job that no partition admits is in no plan, so it was tried beside all planned starts.
     fn is_confirmed(&self, class: &Arc<JobClass>) -> bool {
-        if self.standing.jobs.len() > PLANNED_JOBS_MAX || !self.standing.jobs.contains_key(&self.sluid) {
+        if self.standing.jobs.len() > PLANNED_JOBS_MAX {
             return true;
         }
         let Some(mut trial) = self.standing.with_class(self.sluid, class) else { return false };

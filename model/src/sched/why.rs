@@ -75,7 +75,7 @@ impl Standing {
             Ok(()) => self.cause(class),
         };
         let (mut shortages, mut remedies) = (Vec::new(), Vec::new());
-        if matches!(cause, Cause::Resources | Cause::Limit(_) | Cause::Partitions(_)) && !job.is_het() {
+        if matches!(cause, Cause::Resources | Cause::Limit(_)) && !job.is_het() {
             let is_short = self.jobs.len() <= PLANNED_JOBS_MAX;
             let own_turn = if is_short { self.at_turn_of(job.sluid(), limits) } else { None };
             let at_turn = own_turn.as_ref().unwrap_or(self);
