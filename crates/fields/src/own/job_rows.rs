@@ -81,7 +81,7 @@ pub(crate) const JOB_COLUMNS: &[JobColumn] = &[
 ];
 
 impl Job {
-    /// Whether it waits until somebody acts, although nobody has held it.
+    /// Whether the job cannot start until it or the configuration is changed. A hold by a user or an administrator does not count.
     pub(super) fn is_stuck(&self) -> bool {
         let word = self.reason_word();
         // Only the cluster gives a hold a text, as after a failed launch.

@@ -40,7 +40,7 @@ struct InPartition {
 struct Waiting {
     reason: &'static str,
     jobs: u64,
-    /// Those of them that wait until somebody acts.
+    /// How many of these jobs cannot start until they or the configuration are changed.
     stuck_jobs: u64,
 }
 
