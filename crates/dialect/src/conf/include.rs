@@ -47,7 +47,7 @@ pub(super) fn read_sister_alone(files: &[(String, String)], name: &str, text: &s
 
 /// Reads files through a [`Source`] and keeps what it read.
 pub(super) struct Library<'a> {
-    source: &'a dyn Source,
+    pub(super) source: &'a dyn Source,
     /// Base directory for relative names: that of the root file, as in slurm.conf(5).
     directory: String,
     is_key: &'a dyn Fn(&str) -> bool,

@@ -223,6 +223,7 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     if scope == Scope::Globals {
         lines = Lines { globals: lines.globals, ..Lines::default() };
     }
+    let mut partitions = Partitions::of(library.source);
     let mut sister = |name: &str, findings: &mut Findings| match scope {
         Scope::Everything => library.read_sister(name, findings),
         Scope::Globals => Vec::new(),
@@ -242,7 +243,6 @@ fn read_all(scope: Scope, library: &mut Library<'_>, mut lines: Lines, findings:
     for pairs in &lines.node_sets {
         node_sets.extend(node_sets::read(pairs, &nodes, &node_sets, findings));
     }
-    let mut partitions = Partitions::default();
     let members = Members { nodes: &nodes, sets: &node_sets };
     let root_barred = globals.is_on("DisableRootJobs");
     lines.partitions.iter().for_each(|pairs| partitions.read(pairs, &members, root_barred, findings));

@@ -71,6 +71,8 @@ const SHARED_BY_DEFAULT: u16 = 4;
 
 /// A cluster has at most this many partitions.
 const PARTITIONS_MAX: usize = 4_096;
+/// The nodes of all partitions together. Each controller keeps a list for each partition.
+const MEMBERS_MAX: usize = 1 << 24;
 
 /// A list that lets all in, or only some.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -151,6 +153,8 @@ pub(super) struct Partitions {
     /// The position of each partition in the files, for later checks.
     pub(super) places: Vec<Place>,
     defaults: Fields,
+    /// The sum of their nodes. `None`: it has no limit.
+    members: Option<usize>,
 }
 
 impl PartitionConf {
@@ -167,6 +171,10 @@ impl PartitionConf {
 }
 
 impl Partitions {
+    pub(super) fn of(source: &dyn super::Source) -> Self {
+        Self { members: (!source.is_stored()).then_some(0), ..Self::default() }
+    }
+
     /// Reads a `PartitionName=` line, after all nodes and node sets are known.
     pub(super) fn read(&mut self, pairs: &[Pair], members: &Members<'_>, root_barred: bool, findings: &mut Findings) {
         let fields = Fields::read("PartitionName", pairs, keys::PARTITION, findings);
@@ -188,9 +196,20 @@ impl Partitions {
         if self.list.len() >= PARTITIONS_MAX {
             return findings.error(at, format!("more than {PARTITIONS_MAX} partitions"));
         }
+        // The partition that went over the limit has the error.
+        if self.members > Some(MEMBERS_MAX) {
+            return;
+        }
         let own = Own { priority: fields.number_u32("Priority"), over: over_subscribe_of(&fields) };
         let fields = fields.over(&self.defaults);
         let partition = partition(name, &fields, &own, members, root_barred, findings);
+        self.members = self.members.map(|members| members + partition.nodes.len());
+        if self.members > Some(MEMBERS_MAX) {
+            findings.error(
+                at,
+                format!("the partitions up to {} have more than {MEMBERS_MAX} nodes together", partition.name),
+            );
+        }
         self.list.push(partition);
         self.places.push(at);
     }

@@ -32,6 +32,11 @@ pub trait Source {
     fn is_on_disk(&self) -> bool {
         false
     }
+
+    /// Whether a cluster has accepted these files, perhaps under a release with fewer limits.
+    fn is_stored(&self) -> bool {
+        false
+    }
 }
 
 impl<F: Fn(&str) -> Result<String, String>> Source for F {
@@ -48,5 +53,9 @@ impl Source for Stored<'_> {
     fn read(&self, path: &str) -> Result<String, String> {
         let found = self.0.iter().find(|(stored, _)| stored == path);
         found.map(|(_, text)| text.clone()).ok_or_else(|| "not part of this configuration version".to_string())
+    }
+
+    fn is_stored(&self) -> bool {
+        true
     }
 }

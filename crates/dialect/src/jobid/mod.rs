@@ -4,4 +4,4 @@ mod array;
 mod spec;
 
 pub use array::{ARRAY_IDS_MAX, ArrayError, ArraySpec, TEXT_BYTES_DEFAULT, print_ids};
-pub use spec::{ArraySel, JobIdError, JobSpec};
+pub use spec::{ArraySel, JobIdError, JobSpec, TooManyTasks};

@@ -44,6 +44,11 @@ pub struct JobIdError {
     pub position: usize,
 }
 
+/// Lists that together name more tasks than an array can have.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Error)]
+#[error("the job ids name more than {ARRAY_IDS_MAX} array tasks")]
+pub struct TooManyTasks;
+
 impl JobSpec {
     /// The whole job.
     #[must_use]
@@ -93,6 +98,23 @@ impl JobSpec {
                 specs.push(spec);
             }
             start = end + 1;
+        }
+        Ok(specs)
+    }
+
+    /// The ids of several lists. It stops at the first error, and at the limit of one list for the tasks of all.
+    pub fn join<E>(
+        lists: impl Iterator<Item = Result<Vec<Self>, E>>,
+        too_many: impl FnOnce(TooManyTasks) -> E,
+    ) -> Result<Vec<Self>, E> {
+        let (mut specs, mut tasks) = (Vec::new(), 0);
+        for list in lists {
+            let list = list?;
+            tasks += list.iter().map(Self::listed_tasks).sum::<usize>();
+            if tasks > ARRAY_IDS_MAX as usize {
+                return Err(too_many(TooManyTasks));
+            }
+            specs.extend(list);
         }
         Ok(specs)
     }

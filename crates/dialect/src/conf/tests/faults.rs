@@ -261,3 +261,13 @@ fn what_slurm_starts_with_is_no_error() {
     let text = format!("{HEAD}{lines}\nAcctGatherInfinibandType=acct_gather_infiniband/none\n");
     assert_eq!(read(&[("f", &text)]).config.unwrap().kill_wait_s, 3);
 }
+
+#[test]
+fn the_nodes_of_all_partitions_together_have_a_limit_unless_they_are_stored() {
+    let partitions: Vec<String> = (1..=340).map(|number| format!("PartitionName=p{number} Nodes=ALL\n")).collect();
+    let text = format!("{HEAD}NodeName=m[1-50000]\n{}", partitions.concat());
+    let new = |path: &str| if path == "f" { Ok(text.clone()) } else { Err("no such file".to_owned()) };
+    let error = "f:340:15: error: the partitions up to p336 have more than 16777216 nodes together";
+    assert_eq!(parse(&new, "f").errors(), [error]);
+    assert!(read(&[("f", &text)]).config.is_some());
+}
