@@ -19,6 +19,7 @@ mod site;
 mod stale;
 mod stdio;
 mod tls;
+mod typed_line;
 
 pub(crate) use blob::{is_large, send_ahead};
 pub(crate) use client::{Client, block_on};
@@ -29,8 +30,8 @@ pub(crate) use clusters::{
 };
 pub(crate) use ping::ping_controllers;
 pub(crate) use process::{
-    Export, ExportError, Here, Propagate, Variables, captured, group_id, own_group_name, own_name, proper_name,
-    user_id, user_name,
+    ENVIRONMENT_BYTES_MAX, Export, ExportError, Here, Propagate, Variables, captured, group_id, own_group_name,
+    own_name, proper_name, user_id, user_name,
 };
 pub(crate) use reach::{Reach, host_name, open};
 pub(crate) use refusal::{ONE_TRY, Refusal, failed, submission_failed, unexpected};
@@ -39,3 +40,4 @@ pub(crate) use stdio::{
     Reporter, file_to_stdout, listing_to_stdout, os_error, ring_bell, show_progress, to_stderr, to_stdout,
 };
 pub(crate) use tls::wants_own_authority;
+pub(crate) use typed_line::{LINE_BYTES_MAX, LineTooLong, typed_line};

@@ -35,6 +35,7 @@ pub(crate) struct FilterNote {
 
 impl Refusal {
     /// From a call. `subject` names what the outcome is unknown of: "whether the job was submitted".
+    /// It may be empty for a request that changes nothing.
     #[must_use]
     pub(crate) fn of(error: &CallError, subject: &str) -> Self {
         match error {
@@ -55,9 +56,10 @@ impl Refusal {
                 before: Vec::new(),
                 // Tools look for Slurm's words, and take any other error to mean that the job is gone.
                 text: format!(
-                    "{}\nno answer for {}; {subject} is unknown",
+                    "{}\nno answer for {}{}",
                     errno::SLURM_PROTOCOL_SOCKET_IMPL_TIMEOUT.text(),
-                    minutes(waited.as_secs())
+                    minutes(waited.as_secs()),
+                    if subject.is_empty() { String::new() } else { format!("; {subject} is unknown") }
                 ),
             },
             CallError::Credential(why) => Self {

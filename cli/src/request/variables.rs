@@ -1,12 +1,16 @@
 //! `SLURM_*` variables that follow from options, and so are known before anything is allocated. The node adds the rest.
 
+use std::fs::File;
+use std::io::ErrorKind;
+
+use muster_channel::read_at_most;
 use muster_dialect::raw;
 use muster_dialect::variables::requested_gpus;
 use muster_fields::request::{gpu_count, tres_per_task};
 use muster_proto::durable::Request;
 
 use super::draft::Draft;
-use crate::connect::{ExportError, Here, Variables};
+use crate::connect::{ENVIRONMENT_BYTES_MAX, ExportError, Here, Variables};
 
 /// Options of a job that its steps take over as they were written, and their variables.
 const PASSED_ON: [(&str, &str); 3] =
@@ -178,6 +182,10 @@ fn from_file(path: &str) -> Result<Variables, ExportError> {
         Ok(fd) if fd >= 3 => format!("/proc/self/fd/{fd}"),
         _ => path.to_owned(),
     };
-    let bytes = std::fs::read(raw::name(&real)).map_err(|_| ExportError::File(path.to_owned()))?;
+    let read = File::open(raw::name(&real)).and_then(|file| read_at_most(file, ENVIRONMENT_BYTES_MAX));
+    let bytes = read.map_err(|why| match why.kind() {
+        ErrorKind::InvalidData => ExportError::TooLarge,
+        _ => ExportError::File(path.to_owned()),
+    })?;
     Ok(Variables::from_nul_separated(&bytes))
 }

@@ -19,6 +19,7 @@ mod correct_time;
 mod crontab;
 mod discovery;
 mod disk_space;
+mod each_job;
 mod empty_conditions;
 mod enroll;
 mod extensions;

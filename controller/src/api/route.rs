@@ -105,6 +105,7 @@ impl Call<'_> {
             Body::FetchAuthorityKey(request) => self.fetch_authority_key(request).await,
 
             Body::UpdateJob(request) => Box::pin(self.update_job(request)).await,
+            Body::ForEachJob(request) => Box::pin(self.for_each_job(request)).await,
             Body::CancelJobs(request) => self.cancel_jobs(request).await,
             Body::RequeueJob(request) => self.change(Command::RequeueJob(request)).await,
             Body::EndAllocation(request) => self.change(Command::EndAllocation(request)).await,

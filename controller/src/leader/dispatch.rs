@@ -76,9 +76,12 @@ fn concerns(event: &Event) -> bool {
 
 /// The nodes that `events` concern.
 fn nodes_of(cluster: &Cluster, events: &[Event]) -> BTreeSet<u32> {
-    let mut nodes = BTreeSet::new();
+    let (mut nodes, mut jobs, mut steps) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for event in events {
         match event {
+            // Each node of a wide job reports by itself.
+            Event::JobChanged { sluid } if !jobs.insert(*sluid) => {}
+            Event::StepChanged { sluid, step } if !steps.insert((*sluid, *step)) => {}
             Event::JobChanged { sluid } => {
                 let attempt = cluster.jobs.get(*sluid).and_then(|job| job.newest_attempt());
                 nodes.extend(attempt.into_iter().flat_map(|attempt| &attempt.nodes).map(|part| part.node));

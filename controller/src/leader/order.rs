@@ -151,7 +151,7 @@ fn prepare(
     attempt: &Attempt,
     node: u32,
 ) -> Option<PrepareAttempt> {
-    let allocation = allocations(attempt).find(|it| it.node == node)?.clone();
+    let allocation = allocations(attempt).nth(attempt.position_of(node)?)?.clone();
     let mut spec = job.spec().clone();
     // Of several reservations, the one in which it runs.
     job.own_reservation().into_iter().for_each(|own| own.clone_into(&mut spec.policy.reservation));
@@ -226,7 +226,7 @@ fn launch(
 fn facts(cluster: &Cluster, shared: &mut SharedFacts, job: &Job, attempt: &Attempt, node: u32) -> AttemptFacts {
     let of_all = shared.attempts.entry((job.sluid(), attempt.number, attempt.returned.len()));
     let of_all = of_all.or_insert_with(|| facts_of_all(cluster, job, attempt)).clone();
-    let here = (0..).zip(allocations(attempt)).find(|(_, share)| share.node == node);
+    let here = attempt.position_of(node).and_then(|at| Some((u32::try_from(at).ok()?, allocations(attempt).nth(at)?)));
     let Some((node_position, share)) = here else { return of_all };
     let inventory = cluster.inventory();
     let topology = inventory.default_topology().zip(inventory.position_of(node));

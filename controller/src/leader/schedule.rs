@@ -17,7 +17,8 @@ use super::term::Term;
 use super::wake::{Wake, WakeReason};
 use crate::context::ReplicaContext;
 
-/// The pause is so many times as long as planning took, which so takes at most a fifth of a processor.
+/// The pause is so many times as long as planning took, which so takes at most a fifth of a processor. Reading counts once: it
+/// follows the changes, which a longer pause would not make fewer.
 const PAUSE_TIMES: u32 = 4;
 /// The longest pause.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
@@ -35,9 +36,9 @@ pub(super) async fn run(term: Term, mut standing: Standing) {
     let mut absent = AbsentNodes::default();
     loop {
         let is_first = estimated.at.is_none();
-        let Cycle { took, again } = cycle(&term, &mut estimated, &mut standing, &mut absent).await;
+        let Cycle { pause, again } = cycle(&term, &mut estimated, &mut standing, &mut absent).await;
         // The first plan of a term sorts the whole queue. A pause for that would only prolong the failover.
-        let took = if is_first { Duration::ZERO } else { took };
+        let pause = if is_first { Duration::ZERO } else { pause };
         let ended = Instant::now();
         if !again {
             // An awaited node may also be heard again in its old session, or turn out not to return.
@@ -49,8 +50,7 @@ pub(super) async fn run(term: Term, mut standing: Standing) {
             }
         }
         // Submits that come together are planned together.
-        let pause = (took * PAUSE_TIMES).clamp(timers.schedule_rest, PAUSE_MAX);
-        tokio::time::sleep_until(ended + pause).await;
+        tokio::time::sleep_until(ended + pause.clamp(timers.schedule_rest, PAUSE_MAX)).await;
     }
 }
 
@@ -89,14 +89,14 @@ async fn wait(term: &Term, wake: &mut Wake, standing: &Standing, ended: Instant,
 /// The result of a scheduling cycle.
 #[derive(Default)]
 struct Cycle {
-    /// Duration of planning, without the commit.
-    took: Duration,
+    /// In proportion to its work, without the commit.
+    pause: Duration,
     /// The next cycle should start at once: it would find a newer state.
     again: bool,
 }
 
 async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing, absent: &mut AbsentNodes) -> Cycle {
-    let mut took = read(&term.member, standing).await;
+    let reading = read(&term.member, standing).await;
     let started = Instant::now();
     for (sluid, why) in standing.leave_out_refused() {
         tracing::warn!(
@@ -107,7 +107,7 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing, 
     }
     if standing.has_nothing_to_do() {
         *absent = AbsentNodes::default();
-        return Cycle { took, again: false };
+        return Cycle { pause: reading, again: false };
     }
     let config = term.member.local.read(|cluster| cluster.config().cloned());
     let limits = config.map_or_else(Limits::default, |config| Limits::of(&config));
@@ -119,7 +119,8 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing, 
     absent.withhold(term, &mut plan);
     // The next cycle knows which nodes to avoid.
     let begins_to_wait = absent.are_awaited() && !has_waited;
-    took += started.elapsed();
+    let planning = started.elapsed();
+    let (took, pause) = (reading + planning, reading + planning * PAUSE_TIMES);
     if limits.estimates {
         (estimated.at, estimated.took) = (Some(Instant::now()), took);
     }
@@ -127,7 +128,7 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing, 
     let wall_ms = (term.controller.platform.wall_ms)();
     term.controller.counters.last_cycle_ms.store(wall_ms, std::sync::atomic::Ordering::Relaxed);
     if plan.placements.is_empty() && plan.waiting_jobs.is_empty() && plan.preempts.is_empty() && plan.moves.is_empty() {
-        return Cycle { took, again: begins_to_wait };
+        return Cycle { pause, again: begins_to_wait };
     }
     trace_backfill(term, &plan);
     plan.pass_us = u64::try_from(took.as_micros()).unwrap_or(u64::MAX);
@@ -135,7 +136,7 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing, 
     let refused = commit(term, plan).await;
     let again = refused.as_ref().is_some_and(|refused| full || begins_to_wait || !refused.is_empty());
     standing.note_refused(refused.unwrap_or_default());
-    Cycle { took, again }
+    Cycle { pause, again }
 }
 
 /// Runs `work` on this thread. If it may be long, another thread takes over this worker's tasks and sockets first. Otherwise

@@ -43,7 +43,7 @@ fn order_for(cluster: &Cluster, node: u32, here: &AttemptHere) -> Option<order::
 }
 
 fn phase_of(attempt: &Attempt, node: u32) -> Option<NodePhase> {
-    attempt.nodes.iter().find(|part| part.node == node).map(|part| part.phase())
+    attempt.part_on(node).map(|part| part.phase())
 }
 
 #[cfg(test)]

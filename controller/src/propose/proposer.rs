@@ -79,8 +79,18 @@ impl Proposer {
         (proposer, muster_channel::spawn(work.run()))
     }
 
-    /// Proposes a client's command, and waits for the outcome. Refuses it at once if too many wait already.
-    pub(crate) async fn propose(&self, command: Command, valid_until: Option<Instant>) -> Answer {
+    /// Proposes a client's command, or refuses it if too many wait already. It has its place in the queue before the future
+    /// for its outcome is polled.
+    pub(crate) fn propose(
+        &self,
+        command: Command,
+        valid_until: Option<Instant>,
+    ) -> impl Future<Output = Answer> + use<> {
+        let pending = self.offer(command, valid_until);
+        async { pending?.outcome().await }
+    }
+
+    fn offer(&self, command: Command, valid_until: Option<Instant>) -> Result<PendingOutcome, ProposeError> {
         let bytes = check_size(&command)?;
         let too_many = || ProposeError::Unavailable("too many changes wait already, of yours or of all users".into());
         let place = self.room.ordinary(bytes, holder(&command)).ok_or_else(too_many)?;
@@ -88,7 +98,7 @@ impl Proposer {
         let permit = self.ordinary.try_reserve().map_err(|_| too_many())?;
         self.waiting.fetch_add(1, Ordering::Relaxed);
         permit.send(WaitingCommand { command, answer, place, valid_until });
-        PendingOutcome(pending).outcome().await
+        Ok(PendingOutcome(pending))
     }
 
     /// Adds a command to the reserved queue, and waits until there is room. The caller may wait for the outcome later. Commands keep

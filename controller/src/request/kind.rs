@@ -27,6 +27,7 @@ kinds! {
     Ping(Body::Ping(_)) = "REQUEST_PING" 1008,
     Submit(Body::Submit(_)) = "REQUEST_SUBMIT_BATCH_JOB" 4003,
     UpdateJob(Body::UpdateJob(_)) = "REQUEST_UPDATE_JOB" 3001,
+    ForEachJob(Body::ForEachJob(_)) = "MUSTER_FOR_EACH_JOB" 9038,
     CancelJobs(Body::CancelJobs(_)) = "REQUEST_KILL_JOB" 5032,
     RequeueJob(Body::RequeueJob(_)) = "REQUEST_JOB_REQUEUE" 5023,
     EndAllocation(Body::EndAllocation(_)) = "REQUEST_COMPLETE_JOB_ALLOCATION" 5017,

@@ -13,7 +13,7 @@ use crate::request::{Caller, Refusal};
 /// What the caller may see. A coordinator sees the associations of other users, but not these users themselves.
 pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller, request: &ListAccounting) -> AccountingList {
     let (accounting, cluster) = member.local.read(|it| (it.accounting.clone(), it.meta().cluster_name.clone()));
-    let mut list = accounting.list(cluster);
+    let mut list = accounting.list(cluster, request.part.as_ref().filter(|_| !request.with_deleted));
     list.has_other_clusters = has_other_clusters(member);
     if request.with_deleted {
         add_deleted(member, &accounting, &mut list);

@@ -17,6 +17,7 @@ use muster_proto::wire::{ListNodes, NodeInfo, NodeList};
 use super::{context, node_gpus, node_gres, power, removed_nodes, reservation};
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Refusal, Visibility};
+use crate::services::users::listed_names;
 use crate::state::PART_RECORDS;
 
 /// Nodes, in the order of the configuration. Returns the rows, and the list without them.
@@ -32,12 +33,16 @@ pub(crate) async fn nodes(
     let list = NodeList { now_ms: member.now_ms(), index: member.local.applied(), ..NodeList::default() };
     let expanded = member.local.read(|cluster| cluster.inventory()).expand_functions(&request.names);
     let names = names(&request.names, expanded)?;
-    let is_shown = |node: &Arc<Node>| {
-        let is_named = names.as_ref().is_none_or(|names| names.contains(node.name()));
-        is_named && !node.is_retired()
+    let mut nodes = match names {
+        Some(names) if names.len() <= PART_RECORDS => {
+            member.local.take(|cluster| names.iter().filter_map(|name| cluster.nodes.by_name(name).cloned()).collect())
+        }
+        Some(names) => context::nodes(member).into_values().filter(|node| names.contains(node.name())).collect(),
+        None => Vec::from_iter(context::nodes(member).into_values()),
     };
-    let nodes: Vec<Arc<Node>> = context::nodes(member).into_values().filter(is_shown).collect();
-    let (usage, users) = (NodeUsage::of(member), reason_users(controller, &nodes).await);
+    nodes.retain(|node| !node.is_retired());
+    nodes.sort_by_key(|node| node.index());
+    let (usage, users) = (NodeUsage::of(member, &nodes), reason_users(controller, &nodes).await);
     let now_ms = list.now_ms;
     let (inventory, reserved) =
         member.local.read(|cluster| (cluster.inventory(), reservation::active(cluster, now_ms)));
@@ -76,12 +81,7 @@ fn has_reason(node: &Node) -> bool {
 /// The names of the users that set the nodes' reasons, by uid.
 async fn reason_users(controller: &ControllerContext, nodes: &[Arc<Node>]) -> BTreeMap<u32, String> {
     let uids: BTreeSet<u32> = nodes.iter().filter(|node| has_reason(node)).map(|node| node.row.reason_uid).collect();
-    let mut names = BTreeMap::new();
-    for uid in uids {
-        let user = controller.users.by_uid(uid).await.ok().flatten();
-        names.insert(uid, user.map_or_else(|| uid.to_string(), |user| user.name));
-    }
-    names
+    listed_names(&*controller.users, uids.into_iter().collect()).await
 }
 
 /// Partitions and jobs of each node, by node index.
@@ -95,7 +95,8 @@ struct NodeUsage {
 }
 
 impl NodeUsage {
-    fn of(member: &ReplicaContext) -> Self {
+    /// `nodes` are in the order of their indexes.
+    fn of(member: &ReplicaContext, nodes: &[Arc<Node>]) -> Self {
         let mut usage = Self {
             partitions: BTreeMap::new(),
             completing: BTreeMap::new(),
@@ -105,22 +106,18 @@ impl NodeUsage {
         };
         let mut partitions: Vec<_> = member.local.read(|cluster| cluster.partitions.iter().cloned().collect());
         partitions.sort_by_key(|partition| partition.order);
+        let Some((first, last)) = nodes.first().zip(nodes.last()) else { return usage };
         for partition in partitions {
-            for node in &partition.nodes {
+            for node in partition.nodes.range(first.index()..=last.index()) {
                 usage.partitions.entry(*node).or_default().push(partition.name.clone());
             }
         }
-        let mut last = 0;
-        loop {
-            let part = member.local.take(|cluster| active_after(cluster, last));
-            for job in &part {
-                usage.add(job);
-            }
-            match part.last() {
-                Some(job) if part.len() == PART_RECORDS => last = job.sluid(),
-                _ => return usage,
-            }
+        let jobs: BTreeSet<u64> = nodes.iter().flat_map(|node| node.allocations.keys().copied()).collect();
+        for some in Vec::from_iter(jobs).chunks(PART_RECORDS) {
+            let read = |cluster: &Cluster| Vec::from_iter(some.iter().filter_map(|it| cluster.jobs.get(*it).cloned()));
+            member.local.take(read).iter().for_each(|job| usage.add(job));
         }
+        usage
     }
 
     fn add(&mut self, job: &Job) {
@@ -147,10 +144,6 @@ fn planned(member: &ReplicaContext) -> BTreeSet<String> {
     });
     let lists: BTreeSet<&str> = jobs.iter().map(|job| job.row.estimated_nodes.as_str()).collect();
     lists.into_iter().flat_map(|list| hostlist::parse(list).unwrap_or_default()).collect()
-}
-
-fn active_after(cluster: &Cluster, uid: u64) -> Vec<Arc<Job>> {
-    cluster.jobs.active_after(uid).take(PART_RECORDS).cloned().collect()
 }
 
 fn info(

@@ -10,6 +10,7 @@ use muster_raft_store::{Metrics, Role, Times};
 
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::request::{Caller, Refusal, Visibility};
+use crate::services::users::listed_names;
 
 /// Job counters are those of the cluster. Request counters are those of this controller.
 pub(crate) async fn stats(
@@ -49,10 +50,8 @@ pub(crate) async fn stats(
 async fn users(controller: &ControllerContext, visibility: &Visibility) -> Vec<RpcStat> {
     let mut users = controller.counters.by_user();
     users.retain(|user| visibility.viewer().is_none_or(|viewer| viewer.uid == user.number));
-    for user in &mut users {
-        let found = controller.users.by_uid(user.number).await.ok().flatten();
-        user.name = found.map_or_else(|| user.number.to_string(), |found| found.name);
-    }
+    let mut names = listed_names(&*controller.users, users.iter().map(|user| user.number).collect()).await;
+    users.iter_mut().for_each(|user| user.name = names.remove(&user.number).unwrap_or_default());
     users
 }
 

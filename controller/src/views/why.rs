@@ -116,8 +116,7 @@ async fn holder_of(controller: &ControllerContext, job: &Job) -> Option<String> 
     if uid == job.spec().identity.uid {
         return Some(job.spec().identity.user_name.clone());
     }
-    let user = controller.users.by_uid(uid).await.ok().flatten();
-    Some(user.map_or_else(|| format!("the user with uid {uid}"), |user| user.name))
+    Some(controller.users.login_name(uid).await.unwrap_or_else(|| format!("the user with uid {uid}")))
 }
 
 fn of_resources(

@@ -138,7 +138,7 @@ async fn deleted_rows_are_listed_on_request_until_their_name_is_used_again() {
     let root = client(0, &controller);
     let list = async |with_deleted| match call(
         &root,
-        request::Body::ListAccounting(ListAccounting { with_deleted, with_use: false }),
+        request::Body::ListAccounting(ListAccounting { with_deleted, ..ListAccounting::default() }),
     )
     .await
     {

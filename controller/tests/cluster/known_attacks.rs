@@ -94,6 +94,7 @@ async fn messages_with_parts_missing_are_refused_and_the_controller_serves_on() 
         Body::SignalStep(Default::default()),
         Body::PutBlob(Default::default()),
         Body::SuspendJob(Default::default()),
+        Body::ForEachJob(Default::default()),
         Body::NotifyJob(Default::default()),
         Body::ReadScript(Default::default()),
         Body::UpdateNode(Default::default()),

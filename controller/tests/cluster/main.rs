@@ -9,6 +9,7 @@ mod billing;
 mod closed_port;
 mod damaged_rows;
 mod doors;
+mod each_job;
 mod fence;
 mod fence_callers;
 mod full_disk;

@@ -57,7 +57,11 @@ pub fn read_configuration(path: impl AsRef<Path>) -> io::Result<String> {
     Ok(conf::text_of_file(&path.as_ref().to_string_lossy(), &bytes))
 }
 
-fn read_at_most(from: impl Read, bytes_max: usize) -> io::Result<Vec<u8>> {
+/// Reads to the end.
+///
+/// # Errors
+/// It cannot be read, or is too large, which is [`ErrorKind::InvalidData`].
+pub fn read_at_most(from: impl Read, bytes_max: usize) -> io::Result<Vec<u8>> {
     let mut bytes = Vec::new();
     from.take(bytes_max as u64 + 1).read_to_end(&mut bytes)?;
     if bytes.len() > bytes_max {

@@ -53,7 +53,9 @@ pub use credentials::{
 };
 pub use descriptors::close_on_exec;
 pub use early_signals::EarlySignals;
-pub use files::{open_with_directories, read_configuration, read_optional_configuration, read_text, read_text_file};
+pub use files::{
+    open_with_directories, read_at_most, read_configuration, read_optional_configuration, read_text, read_text_file,
+};
 pub use groups::{group_id, group_name};
 pub use home::{Home, INSIDE_VARIABLE, SITE_CONF, inside_folder};
 pub use names::{Names, controller_audience};

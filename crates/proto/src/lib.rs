@@ -26,6 +26,7 @@ mod trust;
 
 pub mod audit;
 mod automation;
+mod each_job;
 mod interruption;
 mod job_text;
 mod order;

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use crate::durable::{Attempt, JobSpec, NodeAllocation, PlacementOptions, Request, StepSizing, StepSpec};
+use crate::durable::{Attempt, AttemptNode, JobSpec, NodeAllocation, PlacementOptions, Request, StepSizing, StepSpec};
 
 impl Request {
     /// Its rare options; all are zero if it has none.
@@ -85,6 +85,18 @@ impl Attempt {
     /// The index of the node that runs the batch script: the one that `--batch` has chosen, or else the first.
     pub fn script_node(&self) -> Option<u32> {
         self.batch_node.or(self.nodes.first().map(|part| part.node))
+    }
+
+    /// Where the node with this index is among its nodes. They are in ascending order unless a topology or a resize has given
+    /// them another, so a bisection comes first.
+    pub fn position_of(&self, node: u32) -> Option<usize> {
+        let found = self.nodes.binary_search_by_key(&node, |part| part.node).ok();
+        found.or_else(|| self.nodes.iter().position(|part| part.node == node))
+    }
+
+    /// Its state on the node with this index.
+    pub fn part_on(&self, node: u32) -> Option<&AttemptNode> {
+        self.nodes.get(self.position_of(node)?)
     }
 }
 

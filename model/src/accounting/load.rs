@@ -7,7 +7,7 @@ use muster_dialect::qos::QosFlag;
 use muster_dialect::tres::TresName;
 
 use crate::accounting::usage::{FACTOR_ONE, scaled};
-use crate::accounting::{Accounting, Association, Group, Owner};
+use crate::accounting::{Accounting, Association, Group, Owner, Qos};
 use crate::resources::Tres;
 
 /// A job as its groups count it.
@@ -225,24 +225,12 @@ impl Loads {
 
     /// Whether jobs count for other groups since accounts, users or QOS changed.
     pub fn are_grouped_anew(&self, before: &Accounting, after: &Accounting) -> bool {
-        let place = |it: &Association| (it.row.account.clone(), it.row.user.clone(), it.row.parent.clone());
-        let moved = |one: &Accounting, other: &Accounting| {
-            let (associations, known) = (&one.associations, &other.associations);
-            let is_other = |(id, it): &(&u32, &Arc<Association>)| {
-                known.get(id).is_none_or(|known| !Arc::ptr_eq(known, it) && place(known) != place(it))
-            };
-            associations
-                .iter()
-                .filter(is_other)
-                .any(|(_, it)| it.row.user.is_empty() || self.has(&it.row.account, &it.row.user))
-        };
-        let qos = |it: &Accounting| {
-            it.qos
-                .values()
-                .map(|qos| (qos.row.qos, qos.row.usage_factor, qos.has(QosFlag::OverPartQOS)))
-                .collect::<Vec<_>>()
-        };
-        moved(before, after) || moved(after, before) || qos(before) != qos(after)
+        let has_jobs = |it: &Association| it.row.user.is_empty() || self.has(&it.row.account, &it.row.user);
+        let of_groups = |it: &Qos| (it.row.qos, it.row.usage_factor, it.has(QosFlag::OverPartQOS));
+        let associations = after.associations.changes(&before.associations);
+        before.partition_qos != after.partition_qos
+            || associations.iter().any(|it| it.alters(Association::place) && it.rows().any(has_jobs))
+            || after.qos.changes(&before.qos).iter().any(|it| it.alters(of_groups))
     }
 
     fn has(&self, account: &str, user: &str) -> bool {

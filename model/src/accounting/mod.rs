@@ -22,6 +22,7 @@ mod period;
 mod priorities;
 mod reset;
 mod resources;
+mod row_map;
 mod rows;
 mod usage;
 
@@ -39,6 +40,7 @@ pub use period::{Period, Periods, Span};
 pub(crate) use period::{hour_start, hours, local_day, month_of};
 pub use priorities::AccountPriorities;
 pub use reset::UsageReset;
+pub use row_map::RowMap;
 pub(crate) use rows::apply_names;
 pub use rows::{Accounting, Association, NORMAL_QOS, Qos, ROOT};
 pub(crate) use usage::scaled;

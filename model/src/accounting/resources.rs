@@ -10,7 +10,7 @@ use crate::resources::licenses::Licenses;
 impl Accounting {
     /// Adds or replaces a license of a server.
     pub(crate) fn put_resource(&mut self, row: ResourceRow) {
-        self.resources.insert(format!("{}@{}", row.name, row.server), Arc::new(row));
+        self.resources.insert(format!("{}@{}", row.name, row.server), row);
     }
 
     /// The cluster's part of each.

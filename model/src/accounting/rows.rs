@@ -8,8 +8,8 @@ use muster_proto::durable::{
     AccountRow, AdminLevel, AssociationRow, LimitKind, NameChanges, QosRow, ResourceRow, UserRow,
 };
 
-use crate::accounting::Group;
 use crate::accounting::limits::Limits;
+use crate::accounting::{Group, RowMap};
 
 /// The account above all others, and its user.
 pub const ROOT: &str = "root";
@@ -23,6 +23,13 @@ pub struct Association {
     pub row: AssociationRow,
     /// Those that it sets itself.
     pub limits: Limits,
+}
+
+impl Association {
+    /// Where it is in the tree: account, user, partition and parent.
+    pub(crate) fn place(&self) -> [&str; 4] {
+        [&self.row.account, &self.row.user, &self.row.partition, &self.row.parent]
+    }
 }
 
 /// A QOS, with its limits in a form that is quick to check.
@@ -49,80 +56,96 @@ type Member = (String, String, u32);
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Accounting {
     /// By name.
-    pub accounts: BTreeMap<String, Arc<AccountRow>>,
+    pub accounts: RowMap<String, AccountRow>,
     /// By name.
-    pub users: BTreeMap<String, Arc<UserRow>>,
+    pub users: RowMap<String, UserRow>,
     /// By id.
-    pub associations: BTreeMap<u32, Arc<Association>>,
+    pub associations: RowMap<u32, Association>,
     /// By name.
-    pub qos: BTreeMap<String, Arc<Qos>>,
+    pub qos: RowMap<String, Qos>,
     /// Licenses of servers, by `name@server`.
-    pub resources: BTreeMap<String, Arc<ResourceRow>>,
+    pub resources: RowMap<String, ResourceRow>,
     /// The QOS of each partition that has one, by partition. From the configuration, never stored.
     pub partition_qos: BTreeMap<String, String>,
     /// By account, sorted. Copies share those that do not change.
-    members: BTreeMap<String, Arc<Vec<Member>>>,
+    members: Arc<BTreeMap<String, Arc<Vec<Member>>>>,
     /// Associations whose past usage is limited.
     metered: BTreeSet<u32>,
     /// The number of limits of each kind that associations set.
     kinds: BTreeMap<LimitKind, u32>,
     /// Accounts directly below an account.
-    below: BTreeMap<String, BTreeSet<String>>,
+    below: Arc<BTreeMap<String, BTreeSet<String>>>,
 }
 
 impl Accounting {
     /// Adds or replaces an account.
     pub(crate) fn put_account(&mut self, row: AccountRow) {
-        self.accounts.insert(row.name.clone(), Arc::new(row));
+        self.accounts.insert(row.name.clone(), row);
     }
 
     /// Adds or replaces a user.
     pub(crate) fn put_user(&mut self, row: UserRow) {
-        self.users.insert(row.name.clone(), Arc::new(row));
+        self.users.insert(row.name.clone(), row);
     }
 
     /// Adds or replaces a QOS.
     pub(crate) fn put_qos(&mut self, row: QosRow) {
         let flags = row.flags.iter().filter_map(|flag| QosFlag::parse(flag)).collect();
-        self.qos.insert(row.name.clone(), Arc::new(Qos { limits: Limits::of(&row.limits), flags, row }));
+        self.qos.insert(row.name.clone(), Qos { limits: Limits::of(&row.limits), flags, row });
     }
 
     /// Adds or replaces an association.
     pub(crate) fn put_association(&mut self, row: AssociationRow) {
-        self.remove_association(row.association);
-        let members = Arc::make_mut(self.members.entry(row.account.clone()).or_default());
+        let new = Association { limits: Limits::of(&row.limits), row };
+        let id = new.row.association;
+        let old = self.associations.get(&id).cloned();
+        old.iter().for_each(|old| self.forget_limits(old));
+        if old.as_ref().is_none_or(|old| old.place() != new.place()) {
+            old.iter().for_each(|old| self.take_from_tree(&old.row));
+            self.add_to_tree(&new.row);
+        }
+        new.row.limits.iter().for_each(|limit| *self.kinds.entry(limit.kind()).or_default() += 1);
+        if is_metered(&new.limits) {
+            self.metered.insert(id);
+        }
+        self.associations.insert(id, new);
+    }
+
+    pub(crate) fn remove_association(&mut self, id: u32) {
+        let Some(association) = self.associations.remove(&id) else { return };
+        self.forget_limits(&association);
+        self.take_from_tree(&association.row);
+    }
+
+    fn forget_limits(&mut self, association: &Association) {
+        self.metered.remove(&association.row.association);
+        association.row.limits.iter().for_each(|limit| *self.kinds.entry(limit.kind()).or_default() -= 1);
+        self.kinds.retain(|_, count| *count != 0);
+    }
+
+    fn add_to_tree(&mut self, row: &AssociationRow) {
+        let members = Arc::make_mut(Arc::make_mut(&mut self.members).entry(row.account.clone()).or_default());
         match position(members, &row.user, &row.partition) {
             Ok(at) => members[at].2 = row.association,
             Err(at) => members.insert(at, (row.user.clone(), row.partition.clone(), row.association)),
         }
         if row.user.is_empty() && !row.parent.is_empty() {
-            self.below.entry(row.parent.clone()).or_default().insert(row.account.clone());
+            Arc::make_mut(&mut self.below).entry(row.parent.clone()).or_default().insert(row.account.clone());
         }
-        row.limits.iter().for_each(|limit| *self.kinds.entry(limit.kind()).or_default() += 1);
-        let limits = Limits::of(&row.limits);
-        if is_metered(&limits) {
-            self.metered.insert(row.association);
-        }
-        self.associations.insert(row.association, Arc::new(Association { row, limits }));
     }
 
-    pub(crate) fn remove_association(&mut self, id: u32) {
-        let Some(association) = self.associations.remove(&id) else { return };
-        self.metered.remove(&id);
-        association.row.limits.iter().for_each(|limit| *self.kinds.entry(limit.kind()).or_default() -= 1);
-        self.kinds.retain(|_, count| *count != 0);
-        if let Some(members) = self.members.get_mut(&association.row.account) {
-            Arc::make_mut(members).retain(|(.., member)| *member != id);
+    fn take_from_tree(&mut self, row: &AssociationRow) {
+        let all = Arc::make_mut(&mut self.members);
+        if let Some(members) = all.get_mut(&row.account) {
+            Arc::make_mut(members).retain(|(.., member)| *member != row.association);
             if members.is_empty() {
-                self.members.remove(&association.row.account);
+                all.remove(&row.account);
             }
         }
-        if association.row.user.is_empty()
-            && let Some(accounts) = self.below.get_mut(&association.row.parent)
-        {
-            accounts.remove(&association.row.account);
-            if accounts.is_empty() {
-                self.below.remove(&association.row.parent);
+        if row.user.is_empty() {
+            let below = Arc::make_mut(&mut self.below);
+            if below.get_mut(&row.parent).is_some_and(|accounts| accounts.remove(&row.account) && accounts.is_empty()) {
+                below.remove(&row.parent);
             }
         }
     }
@@ -221,7 +244,12 @@ impl Accounting {
     /// The accounts that the user coordinates, with those below them.
     pub fn coordinated(&self, user: &str) -> BTreeSet<String> {
         let named = self.accounts.values().filter(|row| row.coordinators.iter().any(|name| name == user));
-        let (mut next, mut found): (Vec<&str>, _) = (named.map(|row| row.name.as_str()).collect(), BTreeSet::new());
+        self.with_accounts_below(named.map(|row| row.name.as_str()))
+    }
+
+    /// These accounts, and all below them.
+    pub(crate) fn with_accounts_below<'a>(&'a self, accounts: impl Iterator<Item = &'a str>) -> BTreeSet<String> {
+        let (mut next, mut found) = (Vec::from_iter(accounts), BTreeSet::new());
         while let Some(account) = next.pop() {
             if found.insert(account.to_owned()) {
                 next.extend(self.accounts_below(account));

@@ -76,6 +76,9 @@ impl Cluster {
             return refusal.into();
         }
         let outcome = self.audited(&origin, body, |cluster| cluster.answer(&origin, batch, command, body));
+        if matches!(outcome, Outcome::Done(_)) {
+            self.count_site_change(body);
+        }
         self.advance_external_jobs();
         self.refresh_settled();
         self.record_reservations();

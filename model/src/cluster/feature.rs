@@ -50,6 +50,7 @@ features! {
     ChoiceOfDevices = 15, "The types of a GRES are taken in the order of `Gres=`, a device comes from the socket with the most free cores, and `LL_SHARED_GRES` spreads the parts of GPUs.";
     ReservationAtEndOfJob = 15, "A reservation can begin in the second in which a job's time limit ends.";
     UpdatesOfGpus = 15, "`scontrol update` changes `TresPerJob` and `TresPerTask` of a waiting job. Its owner can only lower them.";
+    OutdatedPlans = 15, "Apply checks `--constraint`, `OVERLAP` and the nodes of a preemption, and an outdated plan gives an `--immediate` job a second try.";
     WholeNodeCounts = 15, "A reservation for more nodes than its partition has is refused.";
 }
 

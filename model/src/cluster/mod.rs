@@ -85,7 +85,7 @@ pub use tables::job::{
     Job, STEPLESS_RUN_MS, allocations, began_ms, can_wait, is_ending, is_over, node_is_over, step_id_of,
 };
 pub use tables::node::{HEALTH_CHECK, NOT_RESPONDING, Node, WAS_DELETED};
-pub use tables::recent::{Changed, Recent};
+pub use tables::recent::{Changed, Recent, RecentMark};
 pub use tables::requests::{REMEMBERED_REQUESTS_MAX, RETENTION_MS, RequestId, VALIDITY_MS_MAX};
 pub use tables::restart::{KEPT_NODES_MS_MAX, RestartStage, keeps_nodes_until_ms};
 pub use tables::run_values::{node_shape, request_values};

@@ -2,10 +2,13 @@
 //! types, partitions, selection rules.
 
 mod awaited;
+mod by_type;
+mod difference;
 mod extras;
 mod gpu_defaults;
 mod het_priority;
 mod host_functions;
+mod memo;
 mod node_types;
 mod nodes_and_partitions;
 mod power;
@@ -13,6 +16,8 @@ mod priority_rules;
 mod topology;
 
 pub use awaited::Awaited;
+pub(crate) use by_type::{ByType, TypeFilter};
+pub(crate) use difference::InventoryDifference;
 pub(crate) use extras::Extras;
 pub use gpu_defaults::GpuDefaults;
 pub use het_priority::HetPriority;

@@ -1,4 +1,7 @@
 //! Nodes with the same resources and features have one type. A job that does not fit a type fits none of its nodes.
+//!
+//! Types that differ only in memory, temporary disk space and features have one *shape*. They are numbered by shape, and
+//! then by memory.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,6 +16,10 @@ pub struct NodeType {
     pub features: Vec<String>,
     /// Features that a helper can activate.
     pub inactive: Vec<String>,
+    /// The number of its shape.
+    pub(crate) shape: u32,
+    /// The types are in this order in the configuration.
+    pub(super) order: u32,
 }
 
 impl NodeType {
@@ -34,14 +41,15 @@ pub(crate) struct NodeTypes {
 }
 
 impl NodeTypes {
-    /// The index of the type with these resources and features.
+    /// The [`NodeType::order`] of the type with these resources and features.
     pub(crate) fn of(&mut self, total: &NodeTotal, features: &str, inactive: Vec<String>) -> u32 {
         let features: Vec<String> =
             features.split(',').map(str::trim).filter(|f| !f.is_empty()).map(String::from).collect();
         let list = &mut self.list;
         *self.known.entry((total.clone(), features.clone(), inactive.clone())).or_insert_with(|| {
-            list.push(NodeType { total: total.clone(), features, inactive });
-            list.len() as u32 - 1
+            let order = list.len() as u32;
+            list.push(NodeType { total: total.clone(), features, inactive, shape: 0, order });
+            order
         })
     }
 
@@ -53,7 +61,18 @@ impl NodeTypes {
         uncounted.filter(|name| !counted.contains(name)).cloned().collect()
     }
 
-    pub(crate) fn into_list(self) -> Vec<NodeType> {
-        self.list
+    /// Returns the types by their numbers, and gives these numbers to the nodes.
+    pub(crate) fn into_list<'a>(self, of_nodes: impl Iterator<Item = &'a mut u32>) -> Vec<NodeType> {
+        let shape_of = |it: &NodeType| NodeTotal { mem_mib: 0, tmp_disk_mib: 0, ..it.total.clone() };
+        let mut shapes: BTreeMap<NodeTotal, Vec<NodeType>> = BTreeMap::new();
+        let (mut list, mut numbers) = (Vec::new(), vec![0; self.list.len()]);
+        self.list.into_iter().for_each(|it| shapes.entry(shape_of(&it)).or_default().push(it));
+        for (shape, mut types) in (0..).zip(shapes.into_values()) {
+            types.sort_by_key(|it| it.total.mem_mib);
+            list.extend(types.into_iter().map(|it| NodeType { shape, ..it }));
+        }
+        (0..).zip(&list).for_each(|(number, it)| numbers[it.order as usize] = number);
+        of_nodes.for_each(|node_type| *node_type = numbers[*node_type as usize]);
+        list
     }
 }

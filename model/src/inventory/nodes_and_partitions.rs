@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use muster_dialect::conf::parameters;
 use muster_dialect::conf::{AccountingEnforce, Config, Consumable, FeatureHelpers, NodePlaces, SelectType, Topologies};
@@ -15,9 +15,11 @@ use muster_proto::durable::Allocation;
 
 use crate::config::{InForce, Partition};
 use crate::inventory::awaited::Awaited;
+use crate::inventory::by_type::{TypeFilter, TypeSet};
 use crate::inventory::extras::Extras;
 use crate::inventory::gpu_defaults::GpuDefaults;
 use crate::inventory::het_priority::HetPriority;
+use crate::inventory::memo::Memo;
 use crate::inventory::node_types::{NodeType, NodeTypes};
 use crate::inventory::power::PowerRules;
 use crate::inventory::priority_rules::PriorityRules;
@@ -141,14 +143,16 @@ pub struct InventoryPartition {
     pub topology: Option<Arc<Topology>>,
     /// Whether the topology keeps some sets of its nodes from running a job together.
     pub is_divided: bool,
-    /// How many of its nodes have each type.
-    pub node_types: BTreeMap<u32, u32>,
+    /// Each type of its nodes with their number, in the order of the configuration.
+    pub node_types: Vec<(u32, u32)>,
     /// CPUs of all its nodes.
     pub cpus: u64,
     /// Resources of all its nodes.
     pub total: Tres,
     /// The smallest number of CPUs and the smallest memory (MiB) among its nodes.
     pub least_node: (u32, u64),
+    /// The most that one of its nodes has of each resource. `None`: it has no nodes.
+    pub largest_node: Option<Tres>,
     /// For jobs that request no memory: of the partition, else of the cluster.
     pub default_memory: MemorySetting,
     /// Limits: of the partition, else of the cluster.
@@ -163,19 +167,6 @@ struct Resolved {
     positions: Arc<[u32]>,
     /// Whether every name is a node.
     is_complete: bool,
-}
-
-/// Host lists that [`ResolvedLists`] keeps.
-const RESOLVED_MAX: usize = 1_000;
-
-/// Host lists that were read recently. Every scheduling cycle needs those of all waiting jobs.
-#[derive(Debug, Default)]
-struct ResolvedLists(Mutex<BTreeMap<String, Resolved>>);
-
-impl Clone for ResolvedLists {
-    fn clone(&self) -> Self {
-        Self::default()
-    }
 }
 
 /// See the module. A *position* is an index into `nodes`.
@@ -234,7 +225,8 @@ pub struct Inventory {
     pub(crate) extras: Extras,
     /// Positions by node name.
     pub positions: BTreeMap<String, u32>,
-    resolved: ResolvedLists,
+    resolved: Memo<String, Resolved>,
+    pub(super) type_sets: Memo<TypeFilter, Arc<TypeSet>>,
 }
 
 impl Inventory {
@@ -254,7 +246,7 @@ impl Inventory {
         places: &NodePlaces,
     ) -> Self {
         let mut node_types = NodeTypes::default();
-        let nodes: Vec<InventoryNode> = nodes
+        let mut nodes: Vec<InventoryNode> = nodes
             .map(|(node, total, active, inactive)| InventoryNode {
                 node_type: node_types.of(&total, active.as_ref(), inactive),
                 ..node
@@ -268,7 +260,7 @@ impl Inventory {
             max_memory: MemorySetting::new(settings.max_mem_per_node_mib, settings.max_mem_per_cpu_mib),
             gpu_defaults: GpuDefaults::of_cluster(&config.conf),
             uncounted_gres: node_types.uncounted_gres(),
-            node_types: node_types.into_list(),
+            node_types: node_types.into_list(nodes.iter_mut().map(|node| &mut node.node_type)),
             positions: (0..).zip(&nodes).map(|(position, node)| (node.name.clone(), position)).collect(),
             nodes,
             partitions: BTreeMap::new(),
@@ -289,7 +281,8 @@ impl Inventory {
             helpers: None,
             external: Arc::default(),
             extras: Extras::default(),
-            resolved: ResolvedLists::default(),
+            resolved: Memo::default(),
+            type_sets: Memo::default(),
         };
         let topologies = inventory.layout.list.iter().filter_map(|it| Topology::of(it, &inventory.positions));
         inventory.topologies = topologies.map(|it| (it.name.clone(), Arc::new(it))).collect();
@@ -326,6 +319,13 @@ impl Inventory {
             *node_types.entry(self.node(position).node_type).or_default() += 1;
             cpus += u64::from(self.node_type(position).total.cpus);
         }
+        let mut node_types = Vec::from_iter(node_types);
+        node_types.sort_by_key(|(node_type, _)| self.node_types[*node_type as usize].order);
+        let sizes = node_types.iter().map(|(node_type, _)| Tres::from(&self.node_types[*node_type as usize].total));
+        let largest_node = sizes.reduce(|mut most, next| {
+            most.raise_to(&next);
+            most
+        });
         let totals = || positions.iter().map(|&position| &self.node_type(position).total);
         let least_cpus = totals().map(|total| total.cpus).min().unwrap_or(0);
         let least_mib = totals().map(|total| total.mem_mib).min().unwrap_or(0);
@@ -343,6 +343,7 @@ impl Inventory {
             cpus,
             total,
             least_node: (least_cpus, least_mib),
+            largest_node,
             default_memory: default_memory.or(self.default_memory),
             max_memory: max_memory.or(self.max_memory),
             gpu_defaults: self.gpu_defaults.in_partition(&rules),
@@ -416,23 +417,16 @@ impl Inventory {
         if hosts.is_empty() {
             return Resolved { positions: Arc::new([]), is_complete: true };
         }
-        let mut known = self.resolved.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(found) = known.get(hosts) {
-            return found.clone();
-        }
-        let (mut positions, mut is_complete) = (BitSet::default(), true);
-        let read = hostlist::each(hosts, |name| {
-            let position = self.positions.get(name);
-            is_complete &= position.is_some();
-            position.into_iter().for_each(|position| positions.insert(*position));
-            ControlFlow::<()>::Continue(())
-        });
-        let found = Resolved { positions: positions.iter().collect(), is_complete: is_complete && read.is_ok() };
-        if known.len() == RESOLVED_MAX {
-            known.clear();
-        }
-        known.insert(hosts.to_owned(), found.clone());
-        found
+        self.resolved.get(hosts, || {
+            let (mut positions, mut is_complete) = (BitSet::default(), true);
+            let read = hostlist::each(hosts, |name| {
+                let position = self.positions.get(name);
+                is_complete &= position.is_some();
+                position.into_iter().for_each(|position| positions.insert(*position));
+                ControlFlow::<()>::Continue(())
+            });
+            Resolved { positions: positions.iter().collect(), is_complete: is_complete && read.is_ok() }
+        })
     }
 
     /// Host list of the nodes at `positions`.

@@ -11,7 +11,7 @@ use crate::inventory::Inventory;
 use crate::resources::BitSet;
 
 /// Budgets and the values of nodes. Empty if the cluster has no rule.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PowerRules {
     /// Other types name a budget by its index here.
     pub budgets: Vec<Budget>,
@@ -35,7 +35,7 @@ pub struct Budget {
 }
 
 /// The values of one node. `PowerRule` explains them.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct NodePower {
     pub(crate) idle_watts: u32,
     pub(crate) cpu_watts: u32,

@@ -1,6 +1,6 @@
 //! `--constraint`: what each node of a job must have, and what its nodes must have together. Source: sbatch(1).
 
-use crate::inventory::Inventory;
+use crate::inventory::{Inventory, NodeType};
 use crate::placement::feature_sets::{self, FeatureSets};
 use crate::placement::features::Features;
 
@@ -10,6 +10,8 @@ const TERMS_MAX: usize = 64;
 /// See the module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Constraint {
+    /// As it was given.
+    pub(crate) text: String,
     /// Every node matches this.
     pub(crate) each: Features,
     /// `[a|b]`: all nodes match the same one of these.
@@ -31,7 +33,8 @@ impl Constraint {
 
     /// `None`: the syntax is not valid.
     pub(crate) fn parse(text: &str) -> Option<Self> {
-        let mut found = Self { each: Features::Any, alternatives: Vec::new(), counts: Vec::new(), sets: Vec::new() };
+        let (alternatives, counts, sets) = (Vec::new(), Vec::new(), Vec::new());
+        let mut found = Self { text: text.to_owned(), each: Features::Any, alternatives, counts, sets };
         if !text.contains(['[', '*']) {
             return Some(Self { each: Features::parse(text).ok()?, ..found });
         }
@@ -56,6 +59,16 @@ impl Constraint {
     /// Whether a node with these features can be one of the job's nodes.
     pub(crate) fn admits(&self, has: &[String]) -> bool {
         self.each.matches(has) && (self.alternatives.is_empty() || self.alternatives.iter().any(|it| it.matches(has)))
+    }
+
+    /// Whether nodes of these types can be the job's nodes together, perhaps after they have activated features.
+    pub(crate) fn holds_on(&self, nodes: &[&NodeType]) -> bool {
+        let matching = |features: &Features| nodes.iter().filter(|node| features.matches(&node.features)).count();
+        let all_match = |features: &Features| matching(features) == nodes.len();
+        all_match(&self.each)
+            && (self.alternatives.is_empty() || self.alternatives.iter().any(all_match))
+            && self.counts.iter().all(|(features, count)| matching(features) >= *count as usize)
+            && (self.sets.is_empty() || self.sets.iter().any(|set| nodes.iter().all(|node| node.offers(set))))
     }
 
     /// Whether it matters which nodes are taken together.

@@ -6,7 +6,7 @@
 use muster_dialect::tres::{GPU, is_part_of_gpu};
 use muster_proto::durable::{Identity, JobSpec, Request};
 
-use crate::inventory::{Inventory, InventoryPartition};
+use crate::inventory::{ByType, Inventory, InventoryPartition};
 use crate::placement::capacity::Capacity;
 use crate::placement::constraint::Constraint;
 use crate::placement::features::Features;
@@ -91,13 +91,13 @@ pub(crate) fn check_names(inventory: &Inventory, request: &Request, user: &Ident
 fn feasible_in(inventory: &Inventory, class: &JobClass, partition: &InventoryPartition) -> Result<(), Denial> {
     let own = in_partition(&class.request, partition, inventory);
     let (task, node) = (own.cpus_per_task, own.min_cpus_per_node);
-    if !has_wide_node(inventory, node, partition) {
+    if !has_wide_node(node, partition) {
         return Err(Denial::NodeCpus);
     }
     if partition::within_size(class, partition, inventory).is_err() {
         return Ok(());
     }
-    if !has_wide_node(inventory, task, partition) {
+    if !has_wide_node(task, partition) {
         return Err(Denial::NodeCpus);
     }
     let mut request = ResourceRequest::of_class(class, partition, inventory).map_err(|_| Denial::NodeConfig)?;
@@ -109,7 +109,7 @@ fn feasible_in(inventory: &Inventory, class: &JobClass, partition: &InventoryPar
     if has_room(inventory, partition, &request) {
         return Ok(());
     }
-    let mut totals = partition.node_types.keys().map(|node_type| &inventory.node_types[*node_type as usize].total);
+    let mut totals = partition.node_types.iter().map(|(node_type, _)| &inventory.node_types[*node_type as usize].total);
     if !totals.any(|total| idle::has_shape(&request, total)) {
         return Err(Denial::NodeShape);
     }
@@ -118,10 +118,8 @@ fn feasible_in(inventory: &Inventory, class: &JobClass, partition: &InventoryPar
 }
 
 /// Whether a node of the partition has at least `least` CPUs. If none has, waiting would not help.
-fn has_wide_node(inventory: &Inventory, least: u32, partition: &InventoryPartition) -> bool {
-    let mut node_types =
-        partition.node_types.keys().filter_map(|node_type| inventory.node_types.get(*node_type as usize));
-    partition.node_types.is_empty() || node_types.any(|node_type| node_type.total.cpus >= least)
+fn has_wide_node(least: u32, partition: &InventoryPartition) -> bool {
+    partition.largest_node.as_ref().is_none_or(|node| node.cpus >= least.into())
 }
 
 fn has_room(inventory: &Inventory, partition: &InventoryPartition, request: &ResourceRequest) -> bool {
@@ -129,8 +127,7 @@ fn has_room(inventory: &Inventory, partition: &InventoryPartition, request: &Res
     if request.excluded.is_empty() && choice::takes_any_nodes(request, 1) {
         let Some(nodes) = layout::choose(request, &by_type(partition, request, &capacities)) else { return false };
         let (count, portion) = (nodes.len() as u32, request.even_portion(nodes.len() as u32));
-        let is_large =
-            |at: &u32| capacities[inventory.node(*at).node_type as usize].is_some_and(|it| it.takes(portion));
+        let is_large = |at: &u32| capacities.get(inventory.node(*at).node_type).is_some_and(|it| it.takes(portion));
         let large = partition.positions.iter().copied().filter(is_large);
         if choice::takes_any_nodes(request, count) || choice::fits_blocks(request, count, large) {
             return true;
@@ -140,14 +137,10 @@ fn has_room(inventory: &Inventory, partition: &InventoryPartition, request: &Res
 }
 
 /// Up to as many nodes of each type as the request can use.
-fn by_type(
-    partition: &InventoryPartition,
-    request: &ResourceRequest,
-    capacities: &[Option<Capacity>],
-) -> Vec<Candidate> {
+fn by_type(partition: &InventoryPartition, request: &ResourceRequest, capacities: &ByType<Capacity>) -> Vec<Candidate> {
     let matter = request.max_nodes.max(request.tasks);
-    let of_type = |(&node_type, &count): (&u32, &u32)| {
-        let capacity = capacities[node_type as usize]?;
+    let of_type = |&(node_type, count): &(u32, u32)| {
+        let capacity = capacities.get(node_type)?;
         Some(std::iter::repeat_n(capacity, count.min(matter) as usize))
     };
     (0..).zip(partition.node_types.iter().filter_map(of_type).flatten()).collect()

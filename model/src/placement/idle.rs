@@ -2,7 +2,7 @@
 
 use muster_proto::durable::{Allocation, NodeAllocation};
 
-use crate::inventory::{Inventory, InventoryPartition, NodeType};
+use crate::inventory::{ByType, Inventory, InventoryPartition, TypeFilter};
 use crate::placement::capacity::{self, Capacity, FreeNode};
 use crate::placement::layout::Candidate;
 use crate::placement::request::ResourceRequest;
@@ -17,17 +17,21 @@ pub(crate) fn has_shape(request: &ResourceRequest, total: &NodeTotal) -> bool {
 }
 
 /// How much of a job an idle node of each type can take; `None`: nothing.
-pub(crate) fn type_capacities(request: &ResourceRequest, inventory: &Inventory) -> Vec<Option<Capacity>> {
-    let fit_of = |node_type: &NodeType| {
-        let (total, sets) = (&node_type.total, &request.constraint.sets);
-        let serves = request.constraint.admits(&node_type.features)
-            && (sets.is_empty() || sets.iter().any(|set| request.gets_features(set, node_type)))
-            && has_shape(request, total)
-            && request.uncounted_gres.iter().all(|wanted| gres::offers_uncounted(total, wanted))
-            && total.tmp_disk_mib >= request.tmp_disk_mib;
+pub(crate) fn type_capacities(request: &ResourceRequest, inventory: &Inventory) -> ByType<Capacity> {
+    let (constraint, tmp_disk_mib) = (&request.constraint, request.tmp_disk_mib);
+    let may_change_features = request.may_change_features && !constraint.sets.is_empty();
+    let filter = TypeFilter { features: constraint.text.clone(), may_change_features, tmp_disk_mib };
+    let types = inventory.types_that(&filter, |it| {
+        constraint.admits(&it.features)
+            && (constraint.sets.is_empty() || constraint.sets.iter().any(|set| request.gets_features(set, it)))
+            && it.total.tmp_disk_mib >= tmp_disk_mib
+    });
+    ByType::new(types, |node_type| {
+        let total = &inventory.node_types[node_type as usize].total;
+        let serves =
+            has_shape(request, total) && request.uncounted_gres.iter().all(|it| gres::offers_uncounted(total, it));
         if serves { with_offer(request, total, |offer| capacity::capacity(request, offer)) } else { None }
-    };
-    inventory.node_types.iter().map(fit_of).collect()
+    })
 }
 
 /// All nodes of the partition that could run part of the job if they were idle and up.
@@ -35,10 +39,10 @@ pub(crate) fn idle_candidates(
     request: &ResourceRequest,
     inventory: &Inventory,
     partition: &InventoryPartition,
-    capacities: &[Option<Capacity>],
+    capacities: &ByType<Capacity>,
 ) -> Vec<Candidate> {
     let serves = |&position: &u32| {
-        let capacity = capacities[inventory.node(position).node_type as usize]?;
+        let capacity = capacities.get(inventory.node(position).node_type)?;
         request.excluded.binary_search(&position).is_err().then_some((position, capacity))
     };
     partition.positions.iter().filter_map(serves).collect()

@@ -130,6 +130,9 @@ pub enum Denial {
     /// The allocation lacks a required node, or has an excluded one.
     #[error("the allocation ignores required or excluded nodes")]
     AllocationNames,
+    /// The nodes of the allocation do not meet `--constraint`.
+    #[error("the nodes of the allocation lack features")]
+    AllocationFeatures,
     /// The allocation breaks a rule of the partition's topology.
     #[error("the allocation does not fit the topology")]
     AllocationTopology,
@@ -214,6 +217,7 @@ impl Denial {
             | Denial::AllocationSize
             | Denial::AllocationTopology
             | Denial::AllocationNames
+            | Denial::AllocationFeatures
             | Denial::Node(..) => errno::ESLURM_NODES_BUSY,
         }
     }
@@ -264,9 +268,11 @@ impl Denial {
             | Denial::SegmentSize
             | Denial::SegmentNodes
             | Denial::NodesNotInPartition => Reason::BadConstraints,
-            Denial::AllocationSize | Denial::AllocationNames | Denial::AllocationTopology | Denial::Node(..) => {
-                Reason::Resources
-            }
+            Denial::AllocationSize
+            | Denial::AllocationNames
+            | Denial::AllocationFeatures
+            | Denial::AllocationTopology
+            | Denial::Node(..) => Reason::Resources,
         }
     }
 }

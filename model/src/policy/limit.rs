@@ -78,7 +78,7 @@ impl Demand {
             }
         }
         if takes_whole_nodes(&class.request, &partition.rules, inventory.select) {
-            least.of_whole_nodes = Some(Self::largest_node(partition, inventory).times(least.tres.nodes));
+            least.of_whole_nodes = Some(Self::largest_node(partition).times(least.tres.nodes));
         }
         least
     }
@@ -109,12 +109,8 @@ impl Demand {
     }
 
     /// The most CPUs and devices that a node of the partition has. A job does not get its memory with it.
-    fn largest_node(partition: &InventoryPartition, inventory: &Inventory) -> Tres {
-        let mut most = Tres::default();
-        for node_type in partition.node_types.keys() {
-            most.raise_to(&Tres::from(&inventory.node_types[*node_type as usize].total));
-        }
-        Tres { mem_mib: 0, ..most }
+    fn largest_node(partition: &InventoryPartition) -> Tres {
+        Tres { mem_mib: 0, ..partition.largest_node.clone().unwrap_or_default() }
     }
 
     /// Returns the CPUs that the job gets on the partition's smallest node, or `None` if it shares its nodes.

@@ -230,6 +230,17 @@ impl Priorities {
         i64::try_from(self.fair_share(class).weighted).unwrap_or(i64::MAX).saturating_mul(self.scale())
     }
 
+    /// The factors of a class without fair share, in the same unit. It leaves room for all that a queue adds to it.
+    pub fn base(&self, class: &JobClass) -> i64 {
+        self.of_class(class).map_or(0, |it| it.sum()).saturating_mul(self.scale()).min(i64::MAX / 4)
+    }
+
+    /// Whether each job has the same [`QueuePriority`] under both, apart from what its class adds and from `INCR_ONLY`.
+    pub(crate) fn orders_jobs_as(&self, other: &Self) -> bool {
+        let of_jobs = |it: &PriorityRules| (it.age, it.max_age_s, it.accrues_always, it.only_rises);
+        self.inventory.priority.as_ref().map(of_jobs) == other.inventory.priority.as_ref().map(of_jobs)
+    }
+
     /// How much higher the priority of a class is in this partition than in its first, in the same unit.
     pub fn offset_in(&self, class: &JobClass, partition: &str) -> i64 {
         let sum = |factors: Option<ClassPriority>| factors.map_or(0, |it| it.sum().min(u32::MAX.into()));
@@ -242,17 +253,17 @@ impl Priorities {
         i64::from(weight).saturating_mul((now_ms / 1_000) as i64 - REFERENCE_S)
     }
 
-    /// The priority in a form for queues. `class`: the sum of the class without fair share.
-    pub fn queued(&self, class: Option<i64>, own: OwnPriority, now_ms: u64) -> QueuePriority {
+    /// The priority in a form for queues. `base`: see [`Priorities::base`], or 0 if the queue adds that.
+    pub fn queued(&self, base: i64, own: OwnPriority, now_ms: u64) -> QueuePriority {
         if own.has_claim {
             return QueuePriority { course: Course::Fixed, value: CLAIM, steady_at_ms: 0 };
         }
-        let (Some(rules), Some(class), false) = (&self.inventory.priority, class, own.is_fixed) else {
+        let (Some(rules), false) = (&self.inventory.priority, own.is_fixed) else {
             let nice = if own.is_fixed { 0 } else { i64::from(own.nice) };
             let value = (i64::from(own.stored) - nice).max(1).saturating_mul(self.scale());
             return QueuePriority { course: Course::Fixed, value, steady_at_ms: 0 };
         };
-        let base = class.saturating_add(own.offset()).saturating_mul(self.scale());
+        let base = base.saturating_add(own.offset().saturating_mul(self.scale()));
         let steady_at_ms = own.accrue_ms.saturating_add(u64::from(rules.max_age_s) * 1_000);
         if own.accrue_ms == 0 || rules.age == 0 {
             return QueuePriority { course: Course::Steady, value: base, steady_at_ms: 0 };
@@ -273,7 +284,7 @@ mod tests {
     use muster_proto::durable::{AssociationRow, QosRow};
 
     use super::*;
-    use crate::accounting::{Accounting, FairShares};
+    use crate::accounting::Accounting;
     use crate::sched::testing::{World, class};
 
     const SITE: &str = "SelectType=select/cons_tres\nSelectTypeParameters=CR_Core_Memory\nGresTypes=gpu\nDefMemPerCPU=100\n\
@@ -291,7 +302,7 @@ mod tests {
         let own = AssociationRow { association: 1, account: "pa".to_owned(), priority: 4, ..AssociationRow::default() };
         accounting.put_association(own.clone());
         accounting.put_association(AssociationRow { association: 2, user: "alice".to_owned(), priority: 0, ..own });
-        let accounts = Arc::new(AccountPriorities::new(Arc::new(accounting), FairShares::new()));
+        let accounts = Arc::new(AccountPriorities::new(Arc::new(accounting), Arc::default()));
         Priorities { inventory: World::of(&format!("{SITE}{globals}"), &PARTITIONS).inventory, accounts }
     }
 
@@ -345,7 +356,7 @@ mod tests {
         for later_ms in [0, 3_000, day / 2, 3 * day] {
             let at_ms = now_ms + later_ms;
             for own in jobs {
-                let queued = priorities.queued(Some(class.sum()), own, at_ms);
+                let queued = priorities.queued(class.sum() * priorities.scale(), own, at_ms);
                 let risen = if queued.course == Course::Rising { priorities.risen(at_ms) } else { 0 };
                 let now = (queued.value + risen) / priorities.scale();
                 let shown = i64::from(priorities.total(&class, own, at_ms));

@@ -222,6 +222,14 @@ impl Reservations {
 }
 
 impl Reservations {
+    /// The reservations of both that the other one does not share.
+    pub(crate) fn changed_since<'a>(&'a self, old: &'a Self) -> impl Iterator<Item = &'a Arc<Reservation>> {
+        let only_in = |own: &'a Self, other: &'a Self| {
+            own.iter().filter(|it| other.get(&it.row.name).is_none_or(|same| !Arc::ptr_eq(it, same)))
+        };
+        only_in(self, old).chain(only_in(old, self))
+    }
+
     /// Whether jobs that wait may use the same reservations in `other`, in the same way.
     pub fn admits_as(&self, other: &Self) -> bool {
         fn access(it: &Reservation) -> impl PartialEq {

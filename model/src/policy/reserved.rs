@@ -32,8 +32,8 @@ impl<'a> Stay<'a> {
         Self { reservation, now_ms, until_ms, yields_to_overlap: true }
     }
 
-    /// Leaves out the rule of `OVERLAP`, which only the scheduler minds.
-    pub(crate) fn in_apply(self) -> Self {
+    /// Leaves out the rule of `OVERLAP`, as apply does before `Feature::OutdatedPlans`.
+    pub(crate) fn ignoring_overlap(self) -> Self {
         Self { yields_to_overlap: false, ..self }
     }
 
@@ -163,7 +163,7 @@ mod tests {
         assert_eq!(open(&[&first, &overlap], &first), 0);
         assert_eq!(open(&[&first, &overlap], &overlap), 8);
         assert_eq!(open(&[&overlap, &maintenance], &overlap), 0);
-        let in_apply = Stay::new(Some(&first), 100_000, 60).in_apply();
+        let in_apply = Stay::new(Some(&first), 100_000, 60).ignoring_overlap();
         assert_eq!(open_cores(&all(&[&first, &overlap]), 1, 8, &in_apply, |_| 0), 8);
         assert_eq!(open(&[&first, &maintenance], &first), 0);
         assert_eq!(open(&[&first, &maintenance], &maintenance), 8);

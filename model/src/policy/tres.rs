@@ -36,7 +36,7 @@ pub fn expected(request: &Request, partition: Option<&InventoryPartition>, inven
     if !counts_tasks && cpus_per_gpu == 0 {
         return requested(request, partition, inventory);
     }
-    let min_nodes = if counts_tasks { expected_nodes(request, partition, inventory) } else { request.min_nodes.max(1) };
+    let min_nodes = if counts_tasks { expected_nodes(request, partition) } else { request.min_nodes.max(1) };
     let cpus = gpus(&requested_gres(request, min_nodes.into())).saturating_mul(cpus_per_gpu.into());
     let min_cpus_per_node =
         request.min_cpus_per_node.max(cpus.div_ceil(min_nodes.into()).try_into().unwrap_or(u32::MAX));
@@ -71,12 +71,11 @@ fn requested_gres(request: &Request, nodes: u64) -> BTreeMap<GresKind, u64> {
 }
 
 /// The number of nodes that listings show for a waiting job: the fewest that its tasks fit on.
-pub fn expected_nodes(request: &Request, partition: Option<&InventoryPartition>, inventory: &Inventory) -> u32 {
-    let types = partition.iter().flat_map(|partition| partition.node_types.keys());
-    let cpus = types.map(|node_type| inventory.node_types[*node_type as usize].total.cpus);
+pub fn expected_nodes(request: &Request, partition: Option<&InventoryPartition>) -> u32 {
+    let cpus = partition.and_then(|partition| u32::try_from(partition.largest_node.as_ref()?.cpus).ok());
     let on_node = match request.ntasks_per_node {
         0 if request.overcommit || request.ntasks <= 1 => u32::MAX,
-        0 => cpus.max().unwrap_or(u32::MAX) / request.cpus_per_task.max(1),
+        0 => cpus.unwrap_or(u32::MAX) / request.cpus_per_task.max(1),
         tasks => tasks,
     };
     let most = if request.max_nodes == 0 { u32::MAX } else { request.max_nodes };

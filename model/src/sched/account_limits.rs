@@ -77,14 +77,6 @@ impl AccountLimits {
         &self.rules.accounting
     }
 
-    /// Unless associations are enforced, a job's account may be created later, below one that a partition or a reservation names.
-    pub(super) fn has_same_accounts(&self, new: &AccountRules) -> bool {
-        fn ids(rules: &AccountRules) -> impl Iterator<Item = &u32> {
-            rules.accounting.associations.iter().filter(|(_, it)| it.row.user.is_empty()).map(|(id, _)| id)
-        }
-        self.has_same_accounting(new) || new.enforce.associations || ids(&self.rules).eq(ids(new))
-    }
-
     /// Takes over what was read. Returns whether more jobs may start than before.
     pub(super) fn follow(&mut self, rules: AccountRules) -> bool {
         for (owner, load) in std::mem::take(&mut self.planned) {
@@ -93,8 +85,8 @@ impl AccountLimits {
         let is_same = Arc::ptr_eq(&self.rules.accounting, &rules.accounting);
         let is_new = !is_same || self.rules.enforce != rules.enforce;
         let opened = is_new || self.rules.usages != rules.usages;
-        self.rules = rules;
-        if is_new {
+        let old = std::mem::replace(&mut self.rules, rules);
+        if is_new && self.loads.are_grouped_anew(&old.accounting, &self.rules.accounting) {
             self.loads.regroup(&self.rules.accounting);
         }
         opened

@@ -17,6 +17,9 @@ const KINDS_MAX: usize = 6;
 pub(super) struct Amounts([u32; 2 + KINDS_MAX]);
 
 impl Amounts {
+    /// More than any node has.
+    pub(super) const ALL: Self = Self([u32::MAX; 2 + KINDS_MAX]);
+
     pub(super) fn cores(self) -> u32 {
         self.0[0]
     }
@@ -28,6 +31,12 @@ impl Amounts {
     /// The same with so many cores.
     pub(super) fn with_cores(mut self, cores: u32) -> Self {
         self.0[0] = cores;
+        self
+    }
+
+    /// The same with so much memory.
+    pub(super) fn with_memory(mut self, mib: u32) -> Self {
+        self.0[1] = mib;
         self
     }
 

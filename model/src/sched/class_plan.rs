@@ -12,7 +12,7 @@ use crate::sched::block_plan;
 use crate::sched::partition_cap::PartitionCap;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
-use crate::sched::shape::{NodeTypeCounts, Shape};
+use crate::sched::shape::Shape;
 use crate::sched::timeline::{NEVER, Span, Time};
 
 /// Times that are tried if a job needs both nodes and licenses.
@@ -43,8 +43,8 @@ impl ClassPlan {
     }
 
     /// Brings it up to date. Returns whether the usable nodes could run such a job if they were idle.
-    pub(super) fn update(&mut self, pool: &Pool, partition: &InventoryPartition, usable: &NodeTypeCounts) -> bool {
-        let shape = Shape::of(pool, &self.prepared, &partition.positions, usable);
+    pub(super) fn update(&mut self, pool: &Pool, partition: &InventoryPartition) -> bool {
+        let shape = Shape::of(pool, &self.prepared, &partition.positions);
         let changed = pool.changed_since(self.changes).filter(|_| self.shape == shape);
         self.changes = pool.change_count();
         self.shape = shape;

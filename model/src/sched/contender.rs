@@ -88,8 +88,8 @@ pub(super) fn precedence(rules: PreemptRules<'_>, prepared: &Prepared, inventory
     let partition = inventory.partitions.get(&prepared.scope.partition).filter(|_| rules.settings.is_on());
     let is_external = prepared.class.request.external;
     let party = partition.map(|it| Party { qos: &prepared.class.qos, partition: &it.rules, priority: 0, is_external });
-    let lowest_tier = || inventory.partitions.values().map(|it| it.rules.priority_tier).min().unwrap_or(0);
-    let party = party.filter(|party| !prepared.class.request.is_test && rules.may_preempt(*party, lowest_tier()));
+    let party =
+        party.filter(|party| !prepared.class.request.is_test && rules.may_preempt(*party, inventory.lowest_tier()));
     party.map_or(Precedence::Plain, |party| Precedence::Rank(rules.rank(party)))
 }
 

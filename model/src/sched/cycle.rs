@@ -67,10 +67,10 @@ impl Standing {
         if opened {
             self.queue.rise_to(self.priorities.risen(self.now_ms));
         }
+        self.new.extend(&self.immediate);
         let new = std::mem::take(&mut self.new).into_iter().filter_map(|sluid| self.jobs.get(&sluid));
-        let new: Vec<&Job> = new.collect();
-        let immediate: Vec<u64> = new.iter().filter(|job| job.immediate).map(|job| job.rank.sluid).collect();
-        let mut new: Vec<Turn> = new.iter().flat_map(|job| self.queue.turns(job.class, job.rank)).collect();
+        let mut new: Vec<Turn> = new.flat_map(|job| self.queue.turns(job.class, job.rank)).collect();
+        let immediate: BTreeSet<u64> = new.iter().map(|it| it.sluid).filter(|it| self.immediate.contains(it)).collect();
         new.sort_by_key(|turn| turn.position);
         let stands = !opened && !limits.estimates && new.iter().all(|turn| self.known.stands_before(turn));
         if !stands && (opened || self.known.has_plans()) {
@@ -131,7 +131,8 @@ impl Standing {
         self.opened = placements.len() >= limits.max_placements;
         let waiting_jobs = self.news(&reasons, limits);
         self.expect(&placements);
-        CommitPlan { waiting_jobs, placements, preempts, moves, pass_us: 0, considered: considered.len() as u32 }
+        let (considered, site_changes) = (considered.len() as u32, self.read.site_changes);
+        CommitPlan { waiting_jobs, placements, preempts, moves, pass_us: 0, considered, site_changes }
     }
 }
 
@@ -390,7 +391,7 @@ impl Cycle<'_> {
             .map(|found| self.find_longest(turn, wanted, partition).unwrap_or(found))
         {
             Some(allocation) if self.pool.check_powered([&allocation]).is_err() => {
-                let open = &self.known.nodes_of(self.pool, &prepared.scope, partition).open;
+                let open = self.known.open_nodes(self.pool, &prepared.scope, partition);
                 let awake = self.pool.find_powered(wanted, &turn.place.demand, open);
                 self.place(turn, job, prepared, partition, awake.unwrap_or(allocation))
             }
@@ -430,9 +431,9 @@ impl Cycle<'_> {
         if self.known.full.contains(&key) || self.known.is_too_high(&prepared.scope, &turn.place.demand) {
             return None;
         }
-        let nodes = self.known.nodes_of(self.pool, &prepared.scope, partition);
-        let too_wide = self.pool.too_wide(prepared, &turn.place.demand, &nodes.open);
-        match too_wide.map_or_else(|| self.pool.find(prepared, &turn.place.demand, &nodes.open), Found::TooFew) {
+        let open = self.known.open_nodes(self.pool, &prepared.scope, partition);
+        let too_wide = self.pool.too_wide(prepared, &turn.place.demand, open);
+        match too_wide.map_or_else(|| self.pool.find(prepared, &turn.place.demand, open), Found::TooFew) {
             Found::Nodes(allocation) => return Some(allocation),
             Found::TooFew(demand) => self.known.add_too_high(&prepared.scope, demand),
             Found::None => *self.known.misfits.entry(prepared.class.user).or_default() += 1,
@@ -529,15 +530,14 @@ impl Cycle<'_> {
         let scopes = self.scopes.clone();
         let Some(partition) = scopes.get(&turn.place.scope) else { return };
         let key = (turn.class, turn.place.number);
-        let usable = &self.known.nodes_of(self.pool, &prepared.scope, partition).usable;
         let plan = self.plans.entry(key).or_insert_with(|| ClassPlan::new(prepared.clone()));
-        if !plan.update(self.pool, partition, usable) {
-            let reason = self.never.add(self.pool, turn, &prepared, partition, usable);
+        if !plan.update(self.pool, partition) {
+            let reason = self.never.add(self.pool, turn, &prepared, partition);
             return self.reasons.note(turn.sluid, reason);
         }
         let mut reason = reason;
         if reason.reason == Reason::Resources {
-            let open = &self.known.nodes_of(self.pool, &prepared.scope, partition).open;
+            let open = self.known.open_nodes(self.pool, &prepared.scope, partition);
             reason = self.pool.power_reason(turn.sluid, &prepared, &turn.place.demand, open).unwrap_or(reason);
         }
         if reason.reason == Reason::Resources

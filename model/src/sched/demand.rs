@@ -32,15 +32,15 @@ pub(super) struct Demand {
 impl Demand {
     /// `None`: no node could run the job.
     pub(super) fn of(prepared: &Prepared, pool: &Pool) -> Option<Self> {
-        let each = (0..prepared.capacities.len()).filter_map(|node_type| prepared.least_amounts(pool, node_type));
-        Self::taking(each.reduce(Amounts::min)?, prepared)
+        let each = prepared.capacities.of_smallest(|node_type| prepared.least_amounts(pool, node_type));
+        Self::taking(each.reduce(Amounts::min)?, prepared, pool)
     }
 
     /// The same if the least that it takes of a node is known.
-    pub(super) fn taking(each: Amounts, prepared: &Prepared) -> Option<Self> {
+    pub(super) fn taking(each: Amounts, prepared: &Prepared, pool: &Pool) -> Option<Self> {
         let request = &prepared.request;
         let mut serves = DefaultHasher::new();
-        prepared.capacities.iter().map(Option::is_some).collect::<Vec<_>>().hash(&mut serves);
+        prepared.capacities.fingerprint(&pool.inventory).hash(&mut serves);
         (&request.required, prepared.names_its_nodes(), &request.excluded, &request.licenses).hash(&mut serves);
         request.only_block_rule().iter().for_each(|rule| rule.family().hash(&mut serves));
         let mut pattern = DefaultHasher::new();

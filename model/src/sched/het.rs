@@ -23,7 +23,14 @@ pub(super) struct Component {
 
 impl Standing {
     /// Makes the first component stand for all. Jobs are in one class if each of their components is.
-    pub(super) fn with_components(&mut self, mut first: Waiting, further: &[Arc<Record>]) -> Waiting {
+    ///
+    /// Their priorities are joined, so its rank includes the factors of the classes.
+    pub(super) fn with_components(&self, mut first: Waiting, record: &Record, further: &[Arc<Record>]) -> Waiting {
+        let priorities = &self.priorities;
+        let priority_of = |job: &Record| {
+            priorities.queued(priorities.base(&job.interned().class), job.own_priority(priorities), self.now_ms)
+        };
+        first.priority = priority_of(record);
         let mut values = Vec::new();
         for job in further {
             let mut number = DefaultHasher::new();
@@ -31,8 +38,7 @@ impl Standing {
             first.class_number = HET_CLASS | (number.finish() % HET_CLASS);
             first.immediate |= job.spec().timing.immediate;
             first.further.push(job.interned().class.clone());
-            let class = self.class_priority(job.interned());
-            let own = self.priorities.queued(class, job.own_priority(&self.priorities), self.now_ms);
+            let own = priority_of(job);
             if own.course == first.priority.course {
                 values.push(own.value);
             }
@@ -55,7 +61,7 @@ impl Standing {
                 // It shares no cores, and preempts only when it is among the first jobs.
                 place.demand = place.demand.of_contender(0);
             }
-            self.queue.add_class(number, job.class.clone(), places, self.priorities.bonus(&job.class));
+            self.queue.add_class(number, job.class.clone(), Ok(places), self.priorities.bonus(&job.class));
         }
         self.components.insert(sluid, further);
         Ok(())

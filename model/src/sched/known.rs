@@ -8,7 +8,7 @@ use crate::resources::BitSet;
 use crate::sched::contest::Contest;
 use crate::sched::demand::Demand;
 use crate::sched::plan_shares::PlanShares;
-use crate::sched::pool::{PartitionNodes, Pool};
+use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{Position, Scope, Turn};
 
@@ -18,7 +18,8 @@ pub(super) const DEMANDS_MAX: usize = 256;
 /// See the module.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Known {
-    scopes: BTreeMap<Scope, PartitionNodes>,
+    /// See [`Pool::open_nodes`].
+    scopes: BTreeMap<Scope, Vec<u32>>,
     /// Too few nodes have so much free.
     too_high: BTreeMap<Scope, Vec<Demand>>,
     /// Classes that cannot start any more jobs in their partition of this number.
@@ -68,10 +69,10 @@ impl Known {
         (self.last, self.last_in) = (None, BTreeMap::new());
     }
 
-    /// The nodes of a scope. What was open may be full by now.
-    pub(super) fn nodes_of(&mut self, pool: &Pool, scope: &Scope, partition: &InventoryPartition) -> &PartitionNodes {
+    /// The open nodes of a scope. They may be full by now.
+    pub(super) fn open_nodes(&mut self, pool: &Pool, scope: &Scope, partition: &InventoryPartition) -> &[u32] {
         if !self.scopes.contains_key(scope) {
-            self.scopes.insert(scope.clone(), pool.nodes_of(partition));
+            self.scopes.insert(scope.clone(), pool.open_nodes(partition));
         }
         &self.scopes[scope]
     }
@@ -96,6 +97,8 @@ impl Known {
 
     /// A job waits for the nodes that it named, or else for any of its partition.
     pub(super) fn await_nodes(&mut self, pool: &Pool, prepared: &Prepared, partition: &InventoryPartition) {
+        // `withhold_awaited` reaches only the scopes that are known.
+        self.open_nodes(pool, &prepared.scope, partition);
         if prepared.names_its_nodes() || self.awaited_whole.insert(prepared.scope.clone()) {
             prepared.nodes(pool, &partition.positions).for_each(|position| self.awaited.insert(position));
         }
@@ -103,8 +106,8 @@ impl Known {
 
     /// Later jobs may not start on nodes that an earlier job waits for.
     pub(super) fn withhold_awaited(&mut self) {
-        for nodes in self.scopes.values_mut() {
-            nodes.open.retain(|position| !self.awaited.contains(*position));
+        for open in self.scopes.values_mut() {
+            open.retain(|position| !self.awaited.contains(*position));
         }
     }
 }

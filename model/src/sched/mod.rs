@@ -9,7 +9,8 @@
 //!
 //! | file | what it has |
 //! |---|---|
-//! | `standing`, `follow` | the scheduler's form of the state, and how it follows each commit |
+//! | `standing`, `look`, `follow` | the scheduler's form of the state, and how it follows each commit |
+//! | `admission`, `difference` | where the jobs of a class may start, and which classes a change concerns |
 //! | `queue`, `demand`, `requests` | waiting jobs, arranged so that those are skipped that request more than is free |
 //! | `pool`, `availability`, `reserved`, `timeline`, `license_pool`, `partition_cap`, `amounts` | free resources, now and later |
 //! | `account_limits` | limits of associations and QOS |
@@ -31,6 +32,7 @@
 
 mod absent;
 mod account_limits;
+mod admission;
 mod amounts;
 mod availability;
 mod block_plan;
@@ -41,12 +43,14 @@ mod contest;
 mod cycle;
 mod delay_boot;
 mod demand;
+mod difference;
 mod feature_change;
 mod follow;
 mod het;
 mod known;
 mod license_pool;
 mod limits;
+mod look;
 mod never;
 mod partition_cap;
 mod paused_nodes;
@@ -79,8 +83,8 @@ pub(crate) mod testing;
 mod tests;
 
 pub use absent::withhold_starts;
-pub use follow::Update;
 pub use limits::Limits;
+pub use look::Update;
 pub use never::NODES_DOWN;
 pub use plan_shares::ShareLimits;
 pub use pool::Shortfall;

@@ -12,7 +12,6 @@ use crate::sched::pending_reason::PendingReason;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
 use crate::sched::queue::{Scope, Turn};
-use crate::sched::shape::NodeTypeCounts;
 
 /// Slurm's text if the nodes would be suitable but are not up.
 pub const NODES_DOWN: &str =
@@ -45,13 +44,13 @@ impl Never {
         turn: Turn,
         prepared: &Prepared,
         partition: &InventoryPartition,
-        usable: &NodeTypeCounts,
     ) -> PendingReason {
         let mut demand = turn.place.demand.anywhere();
         demand.length = 0;
-        let large = usable.iter().filter(|(node_type, _)| demand.each.fit(pool.totals[**node_type as usize]));
+        let is_large = |at: &&u32| pool.nodes[**at as usize].usable && demand.each.fit(pool.total(**at));
+        let has_enough = partition.positions.iter().filter(is_large).count() >= demand.nodes as usize;
         let known = self.demands.entry(prepared.scope.clone()).or_default();
-        if large.map(|(_, count)| count).sum::<u32>() < demand.nodes && !known.iter().any(|it| demand.is_beyond(it)) {
+        if !has_enough && !known.iter().any(|it| demand.is_beyond(it)) {
             known.retain(|other| !other.is_beyond(&demand));
             if known.len() < DEMANDS_MAX {
                 known.push(demand);

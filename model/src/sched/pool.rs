@@ -209,6 +209,10 @@ impl PoolNode {
         own.map(|part| devices_in(&part.allocation, kind)).sum()
     }
 
+    fn is_open(&self) -> bool {
+        self.usable && !self.free.cores.is_empty()
+    }
+
     pub(super) fn is_blocked(&self) -> bool {
         !self.blockers.is_empty()
     }
@@ -246,15 +250,6 @@ impl PoolNode {
     }
 }
 
-/// The nodes of a partition.
-#[derive(Clone, Debug, Default)]
-pub(super) struct PartitionNodes {
-    /// Those with something free, in order of preference.
-    pub(super) open: Vec<u32>,
-    /// The number of usable ones by node type.
-    pub(super) usable: BTreeMap<u32, u32>,
-}
-
 /// See the module.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Pool {
@@ -290,10 +285,16 @@ pub(super) struct Pool {
 impl Pool {
     /// All nodes are unknown, and so not usable.
     pub(super) fn new(inventory: Arc<Inventory>, now: Time) -> Self {
-        let counted = Counted::of(&inventory);
-        let totals = inventory.node_types.iter().map(|node_type| counted.free(&node_type.total.free())).collect();
-        let nodes = vec![PoolNode::default(); inventory.nodes.len()];
-        Self { inventory, counted, totals, nodes, now, ..Self::default() }
+        let (counted, nodes) = (Counted::of(&inventory), vec![PoolNode::default(); inventory.nodes.len()]);
+        let mut pool = Self { counted, nodes, now, ..Self::default() };
+        pool.put_inventory(inventory);
+        pool
+    }
+
+    /// Takes an inventory with the same nodes and resources. It may number their types otherwise.
+    pub(super) fn put_inventory(&mut self, inventory: Arc<Inventory>) {
+        self.totals = inventory.node_types.iter().map(|it| self.counted.free(&it.total.free())).collect();
+        self.inventory = inventory;
     }
 
     /// Total amounts of the node at `position`.
@@ -303,31 +304,23 @@ impl Pool {
 
     /// Whether any usable node has a free core.
     pub(super) fn has_free_cores(&self) -> bool {
-        self.nodes.iter().any(|node| node.usable && !node.free.cores.is_empty())
+        self.nodes.iter().any(PoolNode::is_open)
     }
 
-    pub(super) fn nodes_of(&self, partition: &InventoryPartition) -> PartitionNodes {
-        let mut nodes = PartitionNodes::default();
-        for &position in &partition.positions {
-            let node = &self.nodes[position as usize];
-            if !node.usable {
-                continue;
-            }
-            *nodes.usable.entry(self.inventory.node(position).node_type).or_default() += 1;
-            if !node.free.cores.is_empty() {
-                nodes.open.push(position);
-            }
-        }
+    /// The usable nodes of the partition that have something free, in order of preference.
+    pub(super) fn open_nodes(&self, partition: &InventoryPartition) -> Vec<u32> {
+        let mut open: Vec<u32> =
+            partition.positions.iter().copied().filter(|position| self.nodes[*position as usize].is_open()).collect();
         let sleep_rank = |position: &u32| self.nodes[*position as usize].sleep_rank;
-        if nodes.open.iter().any(|position| sleep_rank(position) != 0) {
+        if open.iter().any(|position| sleep_rank(position) != 0) {
             let weight = |position: &u32| self.inventory.node(*position).weight;
-            nodes.open.chunk_by_mut(|a, b| weight(a) == weight(b)).for_each(|equal| equal.sort_by_key(sleep_rank));
+            open.chunk_by_mut(|a, b| weight(a) == weight(b)).for_each(|equal| equal.sort_by_key(sleep_rank));
         }
         if !self.avoided.is_empty() {
-            nodes.open.sort_by_key(|position| self.rank(*position));
+            open.sort_by_key(|position| self.rank(*position));
         }
-        self.sort_coolest_first(&mut nodes.open);
-        nodes
+        self.sort_coolest_first(&mut open);
+        open
     }
 
     /// Replaces what is known about a node. `allocations` are those of the jobs that have resources there.
@@ -507,12 +500,11 @@ impl Pool {
 
     /// Replaces the reservations.
     pub(super) fn put_reservations(&mut self, all: Arc<Reservations>) {
-        let mut touched = std::mem::take(&mut self.reserved);
-        let nodes = all.iter().flat_map(|reservation| &reservation.row.nodes);
-        for position in nodes.filter_map(|part| self.inventory.position_of(part.node)) {
-            self.reserved.insert(position);
-        }
-        touched.add(&self.reserved);
+        let positions = |it: &Arc<Reservation>| {
+            it.row.nodes.iter().filter_map(|part| self.inventory.position_of(part.node)).collect::<Vec<_>>()
+        };
+        let touched: BitSet = all.changed_since(&self.reservations).flat_map(positions).collect();
+        self.reserved = all.iter().flat_map(positions).collect();
         self.licenses.reservations = all.clone();
         self.reservations = all;
         touched.iter().for_each(|position| self.update(position));

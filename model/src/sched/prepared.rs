@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 
-use crate::inventory::InventoryPartition;
+use crate::inventory::{ByType, InventoryPartition};
 use crate::placement::capacity::{self, Capacity, FreeNode, Portion};
 use crate::placement::choice;
 use crate::placement::idle::type_capacities;
@@ -25,8 +25,8 @@ pub(super) struct Prepared {
     pub(super) scope: Scope,
     /// Seconds.
     pub(super) time_limit_s: u32,
-    /// How much of a job an idle node takes, by node type; `None`: nothing.
-    pub(super) capacities: Vec<Option<Capacity>>,
+    /// How much of a job an idle node takes.
+    pub(super) capacities: ByType<Capacity>,
     /// Prefer the least loaded nodes.
     pub(super) least_loaded: bool,
     /// Whether the cluster has power budgets.
@@ -103,8 +103,8 @@ impl Prepared {
     }
 
     fn is_suitable(&self, pool: &Pool, position: u32) -> bool {
-        let node_type = pool.inventory.node(position).node_type as usize;
-        self.capacities[node_type].is_some() && self.request.excluded.binary_search(&position).is_err()
+        let node_type = pool.inventory.node(position).node_type;
+        self.capacities.get(node_type).is_some() && self.request.excluded.binary_search(&position).is_err()
     }
 
     /// Whether the job runs only on nodes that it names.
@@ -113,10 +113,10 @@ impl Prepared {
     }
 
     /// The amounts that a portion takes of an idle node of this type; `None`: it does not fit.
-    pub(super) fn amounts(&self, pool: &Pool, node_type: usize, portion: Portion) -> Option<Amounts> {
-        self.capacities[node_type]?;
+    pub(super) fn amounts(&self, pool: &Pool, node_type: u32, portion: Portion) -> Option<Amounts> {
+        self.capacities.get(node_type)?;
         let inventory = &pool.inventory;
-        let total = &inventory.node_types[node_type].total;
+        let total = &inventory.node_types[node_type as usize].total;
         let (select, cpus_left) = (self.request.select, self.request.cpus_per_node_max);
         let idle = FreeNode { select, total, free: &total.free(), cpus_left, partition_cores: &BitSet::default() };
         let taken = pool.counted.taken(&capacity::allocate(&self.request, idle, 0, portion)?);
@@ -125,8 +125,8 @@ impl Prepared {
     }
 
     /// The least that the job takes of a node of this type. If devices of several types serve it, it needs none of each.
-    pub(super) fn least_amounts(&self, pool: &Pool, node_type: usize) -> Option<Amounts> {
-        let (request, kinds) = (&self.request, &pool.inventory.node_types[node_type].total.gres);
+    pub(super) fn least_amounts(&self, pool: &Pool, node_type: u32) -> Option<Amounts> {
+        let (request, kinds) = (&self.request, &pool.inventory.node_types[node_type as usize].total.gres);
         let one =
             self.amounts(pool, node_type, Portion { tasks: 1, devices: request.gres_per_job.is_some().into() })?;
         let mut asked = request.gres_per_node.iter().chain(&request.gres_per_task).chain(&request.gres_per_job);
@@ -134,15 +134,14 @@ impl Prepared {
         Some(if has_choice { one.minus(one.devices()) } else { one })
     }
 
-    /// What is kept free for a planned start of a portion.
-    pub(super) fn planned_amounts(&self, pool: &Pool, node_type: usize, portion: Portion) -> Option<Amounts> {
-        let (own, total) = (self.amounts(pool, node_type, portion)?, pool.totals[node_type]);
+    /// What is kept free for a planned start of a portion, on a node that has the job's features already.
+    pub(super) fn planned_amounts(&self, pool: &Pool, node_type: u32, portion: Portion) -> Option<Amounts> {
+        let (own, total) = (self.amounts(pool, node_type, portion)?, pool.totals[node_type as usize]);
         // Amounts do not tell which GPUs are shared, so such a job waits for all of them.
         let needs_all_devices =
-            own.devices() != Amounts::default() && pool.inventory.node_types[node_type].total.shares_gpus();
+            own.devices() != Amounts::default() && pool.inventory.node_types[node_type as usize].total.shares_gpus();
         Some(match () {
             () if self.request.user_exclusive => total,
-            () if self.request.changes_features_of(&pool.inventory.node_types[node_type]) => total,
             () if needs_all_devices => own.plus(total.devices()).min(total),
             () => own,
         })
@@ -157,13 +156,13 @@ impl Prepared {
 
     /// The least number of nodes that take the job. `None`: no node takes any of it.
     pub(super) fn nodes_min(&self) -> Option<u32> {
-        self.capacities.iter().flatten().map(|capacity| self.nodes_of(capacity)).min()
+        self.capacities.values().map(|capacity| self.nodes_of(&capacity)).min()
     }
 
     /// How many nodes are enough for a start. `None`: the job has special requests, so look at all of them.
     pub(super) fn goal_nodes(&self) -> Option<u32> {
         let request = &self.request;
-        let tasks_max = self.capacities.iter().flatten().map(|capacity| capacity.tasks).max().unwrap_or(1);
+        let tasks_max = self.capacities.values().map(|capacity| capacity.tasks).max().unwrap_or(1);
         let nodes = request.want_nodes.max(request.tasks.div_ceil(tasks_max));
         let prefers_some = self.least_loaded || request.prefer.is_some() || (nodes > 1 && request.topology.is_some());
         let is_plain = request.gres_per_job.is_none() && choice::takes_any_nodes(request, nodes);

@@ -16,6 +16,7 @@ use std::sync::Arc;
 use crate::policy::priority::Course;
 use crate::resources::JobClass;
 use crate::sched::demand::{Alike, Demand};
+use crate::sched::pending_reason::PendingReason;
 use crate::sched::timeline::Time;
 
 /// Jobs that have waited for less are considered in order of submission, seconds.
@@ -60,7 +61,7 @@ pub(super) struct Tier {
 pub(super) struct Place {
     pub(super) scope: Scope,
     pub(super) tier: Tier,
-    /// How much higher the priority is here than in the first partition, in the unit of ranks.
+    /// What the factors of the class add to the ranks of its jobs here, without fair share.
     pub(super) offset: i64,
     /// Its position among the places of the class.
     pub(super) number: usize,
@@ -91,16 +92,19 @@ pub(super) struct ClassQueue {
     owner: u32,
     course: Course,
     pub(super) places: Vec<Place>,
+    /// Why it has no places.
+    pub(super) denial: Option<PendingReason>,
     jobs: BTreeSet<Rank>,
 }
+
+/// Where the jobs of a class may start, or why nowhere.
+pub(super) type Admission = Result<Vec<Place>, PendingReason>;
 
 impl ClassQueue {
     pub(super) fn sluids(&self) -> impl Iterator<Item = u64> {
         self.jobs.iter().map(|rank| rank.sluid)
     }
-}
 
-impl ClassQueue {
     fn place(&self, scope: &Scope) -> Option<&Place> {
         self.places.iter().find(|place| place.scope == *scope)
     }
@@ -171,7 +175,7 @@ pub(super) struct Queue {
 
 impl Queue {
     /// Adds a class without jobs. `bonus`: its fair share, in the unit of ranks.
-    pub(super) fn add_class(&mut self, number: u64, class: Arc<JobClass>, places: Vec<Place>, bonus: i64) {
+    pub(super) fn add_class(&mut self, number: u64, class: Arc<JobClass>, admission: Admission, bonus: i64) {
         let course = course_of(number);
         let last = &mut self.last_owner;
         let (owner, classes) = self.owners.entry(owner_key(&class, course)).or_insert_with(|| {
@@ -182,7 +186,28 @@ impl Queue {
         if *classes == 1 && bonus != 0 && course != Course::Fixed {
             self.bonuses.insert(*owner, bonus);
         }
-        self.classes.insert(number, ClassQueue { class, owner: *owner, course, places, jobs: BTreeSet::new() });
+        let (places, denial) = split(admission);
+        self.classes.insert(number, ClassQueue { class, owner: *owner, course, places, denial, jobs: BTreeSet::new() });
+    }
+
+    /// Gives a class other places, at a cost that does not grow with its jobs. Returns whether it has another denial now.
+    pub(super) fn readmit(&mut self, number: u64, admission: Admission) -> bool {
+        let (places, denial) = split(admission);
+        let Some(class) = self.classes.get_mut(&number) else { return false };
+        let (first, has_moved) = (class.jobs.first().copied(), class.places != places);
+        let has_other_denial = class.denial != denial;
+        class.denial = denial;
+        if has_moved {
+            self.move_head(number, (first, None));
+            self.classes.entry(number).and_modify(|class| class.places = places);
+            self.move_head(number, (None, first));
+        }
+        has_other_denial
+    }
+
+    /// Whether any job has a place.
+    pub(super) fn has_turns(&self) -> bool {
+        self.scopes.values().any(|groups| !groups.is_empty())
     }
 
     pub(super) fn insert(&mut self, class: u64, rank: Rank) {
@@ -246,9 +271,13 @@ impl Queue {
         let before = class.jobs.first().copied();
         change(&mut class.jobs);
         let after = class.jobs.first().copied();
-        if before == after {
-            return;
+        if before != after {
+            self.move_head(number, (before, after));
         }
+    }
+
+    fn move_head(&mut self, number: u64, (before, after): Heads) {
+        let Some(class) = self.classes.get(&number) else { return };
         for place in &class.places {
             let groups = self.scopes.entry(place.scope.clone()).or_default();
             let alike = place.demand.alike();
@@ -413,6 +442,10 @@ impl<'q> Walk<'q> {
         let preference = self.order.preference(place, position.1, &group.least);
         self.heads.push(Reverse(((preference, position), at, class, first, rank)));
     }
+}
+
+fn split(admission: Admission) -> (Vec<Place>, Option<PendingReason>) {
+    admission.map_or_else(|denial| (Vec::new(), Some(denial)), |places| (places, None))
 }
 
 fn owner_key(class: &JobClass, course: Course) -> OwnerKey {

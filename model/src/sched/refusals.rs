@@ -16,7 +16,7 @@ const PAUSE_MS: u64 = 60_000;
 /// How often something changed that may cause a refusal, besides the job itself.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct ChangeCounts {
-    /// A node became usable, or unusable.
+    /// A node became usable or unusable, or an administrator has changed something.
     pub(super) usable: u64,
     /// A job started or ended.
     pub(super) running: u64,
@@ -47,6 +47,11 @@ impl Refusals {
     /// The classes that are left out, and why.
     pub(super) fn reasons(&self) -> impl Iterator<Item = (u64, &str)> {
         self.aside.iter().map(|(class, aside)| (*class, aside.why.as_str()))
+    }
+
+    /// Nodes or partitions have changed, so all classes are tried again.
+    pub(super) fn forget(&mut self) {
+        self.aside.clear();
     }
 
     /// A plan was made with these placements.

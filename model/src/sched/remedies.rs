@@ -144,7 +144,7 @@ impl<'a> Remedies<'a> {
             let Some(demand) = Demand::of(prepared, pool) else { return false };
             standing.exceeded(&class, &prepared.scope.partition).is_none()
                 && pool.has_licenses(prepared)
-                && matches!(pool.find(prepared, &demand, &pool.nodes_of(partition).open), Found::Nodes(_))
+                && matches!(pool.find(prepared, &demand, &pool.open_nodes(partition)), Found::Nodes(_))
         };
         if standing.places_now(&class).iter().any(fits) { Some(class) } else { None }
     }

@@ -35,7 +35,7 @@ impl Requests {
         let is_usual = pool.paused.positions(class.user, &pool.inventory).is_empty();
         if is_usual && let Some((known, each)) = self.0.get(&key) {
             let prepared = known.for_class(class, partition);
-            let demand = Demand::taking(*each, &prepared).ok_or(Denial::NodeConfig)?;
+            let demand = Demand::taking(*each, &prepared, pool).ok_or(Denial::NodeConfig)?;
             return Ok((prepared, demand));
         }
         let prepared = Prepared::new(pool, class, scope, partition)?;

@@ -8,7 +8,7 @@ use crate::resources::BitSet;
 use crate::sched::pending_reason::PendingReason;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
-use crate::sched::shape::{NodeTypeCounts, Shape};
+use crate::sched::shape::Shape;
 
 /// Slurm's texts.
 const RESERVED: &str = "ReqNodeNotAvail, May be reserved for other job";
@@ -35,12 +35,8 @@ pub(super) fn reserved_reason(
         return None;
     }
     let open: Vec<u32> = partition.positions.iter().copied().filter(|position| !kept.contains(*position)).collect();
-    let mut usable = NodeTypeCounts::new();
-    for position in open.iter().filter(|position| pool.nodes[**position as usize].usable) {
-        *usable.entry(pool.inventory.node(*position).node_type).or_default() += 1;
-    }
     let names_kept = prepared.names_its_nodes() && prepared.nodes(pool, &[]).any(|position| kept.contains(position));
-    if !names_kept && Shape::of(pool, prepared, &open, &usable).is_some() {
+    if !names_kept && Shape::of(pool, prepared, &open).is_some() {
         return None;
     }
     let detail = if is_maintenance { MAINTENANCE } else { RESERVED }.to_owned();

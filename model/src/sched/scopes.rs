@@ -36,6 +36,11 @@ impl Scopes {
         self.within.insert(scope.clone(), within);
     }
 
+    pub(super) fn put_inventory(&mut self, inventory: Arc<Inventory>, all: &Reservations) {
+        self.inventory = inventory;
+        self.follow(all);
+    }
+
     /// The reservations have changed.
     pub(super) fn follow(&mut self, all: &Reservations) {
         let scopes: Vec<Scope> = std::mem::take(&mut self.within).into_keys().collect();

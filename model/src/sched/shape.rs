@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use crate::inventory::ByType;
 use crate::placement::capacity::Portion;
 use crate::placement::choice;
 use crate::placement::layout::Candidate;
-use crate::placement::request::ResourceRequest;
+use crate::resources::BitSet;
 use crate::sched::amounts::Amounts;
 use crate::sched::pool::Pool;
 use crate::sched::prepared::Prepared;
@@ -13,59 +14,69 @@ use crate::sched::prepared::Prepared;
 /// The nodes that a job needs for a planned start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Shape {
-    /// So many nodes, with amounts for each node type; `None`: such nodes do not serve.
-    Even(u32, Vec<Option<Amounts>>),
+    /// So many nodes, with the same part of the job on each.
+    Even(u32, Needs),
     /// These nodes, by position.
     Fixed(BTreeMap<u32, Amounts>),
 }
 
-/// The number of nodes by node type.
-pub(super) type NodeTypeCounts = BTreeMap<u32, u32>;
+/// What a part of a job needs of a node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Needs {
+    /// `u32::MAX` stands for all that the node has.
+    amounts: ByType<Amounts>,
+    /// The types that have to change their features, for which they must be idle.
+    changing: BitSet,
+}
 
 impl Shape {
-    /// `all` are the nodes of the partition, `usable` counts the usable ones. `None`: they could not run the job even if
-    /// they were idle.
-    pub(super) fn of(pool: &Pool, prepared: &Prepared, all: &[u32], usable: &NodeTypeCounts) -> Option<Self> {
+    /// `all` are the nodes of the partition. `None`: the usable ones could not run the job even if they were idle.
+    pub(super) fn of(pool: &Pool, prepared: &Prepared, all: &[u32]) -> Option<Self> {
         let serves = |shape: &Self| {
             let (request, count) = (&prepared.request, shape.count() as u32);
-            let is_suitable = |at: &u32| shape.need(pool, *at).is_some() && pool.nodes[*at as usize].usable;
-            choice::takes_any_nodes(request, count)
-                || choice::fits_blocks(request, count, prepared.nodes(pool, all).filter(is_suitable))
+            let suitable = usable(pool, prepared, all).filter(|at| shape.need(pool, *at).is_some());
+            choice::takes_any_nodes(request, count) || choice::fits_blocks(request, count, suitable)
         };
-        Self::even(pool, prepared, usable).filter(serves).or_else(|| Self::fixed(pool, prepared, all))
+        Self::even(pool, prepared, all).filter(serves).or_else(|| Self::fixed(pool, prepared, all))
     }
 
     /// The job on the fewest nodes that are alike, with the same part on each.
-    fn even(pool: &Pool, prepared: &Prepared, usable: &NodeTypeCounts) -> Option<Self> {
-        let request = &prepared.request;
-        let mut counts: Vec<u32> = prepared.capacities.iter().flatten().map(|it| prepared.nodes_of(it)).collect();
+    fn even(pool: &Pool, prepared: &Prepared, all: &[u32]) -> Option<Self> {
+        let (request, inventory) = (&prepared.request, &pool.inventory);
+        let mut counts: Vec<u32> = prepared.capacities.values().map(|it| prepared.nodes_of(&it)).collect();
         counts.sort_unstable();
         counts.dedup();
-        let portion = |nodes: u32| request.even_portion(nodes);
-        let takes =
-            |node_type: u32, portion| prepared.capacities[node_type as usize].is_some_and(|it| it.takes(portion));
-        let available = |portion: Portion| -> u32 {
-            let serve = usable.iter().filter(|(node_type, _)| takes(**node_type, portion));
-            serve.map(|(node_type, count)| count.saturating_sub(excluded(pool, request, *node_type))).sum()
+        let takes = |node_type: u32, portion| prepared.capacities.get(node_type).is_some_and(|it| it.takes(portion));
+        let has_enough = |nodes: &u32| {
+            let portion = request.even_portion(*nodes);
+            let mut large = usable(pool, prepared, all).filter(|at| takes(inventory.node(*at).node_type, portion));
+            large.nth(*nodes as usize - 1).is_some()
         };
-        let nodes =
-            counts.into_iter().find(|nodes| *nodes <= request.max_nodes && available(portion(*nodes)) >= *nodes)?;
-        let each = (0..prepared.capacities.len()).map(|node_type| {
-            prepared
-                .planned_amounts(pool, node_type, portion(nodes))
-                .filter(|_| takes(node_type as u32, portion(nodes)))
+        let nodes = counts.into_iter().filter(|nodes| *nodes <= request.max_nodes).find(has_enough)?;
+        let portion = request.even_portion(nodes);
+        let amounts = prepared.capacities.with(|node_type| {
+            let own = takes(node_type, portion).then(|| prepared.planned_amounts(pool, node_type, portion))??;
+            let has_all_memory = own.memory_mib() == pool.totals[node_type as usize].memory_mib();
+            Some(if has_all_memory { own.with_memory(u32::MAX) } else { own })
         });
-        Some(Self::Even(nodes, each.collect()))
+        let mut changing = BitSet::default();
+        if !request.constraint.sets.is_empty() {
+            let types = (0..).zip(&inventory.node_types);
+            changing = types.filter(|(_, it)| request.changes_features_of(it)).map(|(at, _)| at).collect();
+        }
+        Some(Self::Even(nodes, Needs { amounts, changing }))
     }
 
     /// The job on the first nodes that would serve if they were idle.
     fn fixed(pool: &Pool, prepared: &Prepared, all: &[u32]) -> Option<Self> {
-        let node_type = |position: u32| pool.inventory.node(position).node_type as usize;
-        let usable = prepared.nodes(pool, all).filter(|position| pool.nodes[*position as usize].usable);
-        let candidates = usable.filter_map(|position| Some((position, prepared.capacities[node_type(position)]?)));
-        let portions = choice::choose(&prepared.request, &pool.inventory, &candidates.collect::<Vec<Candidate>>())?;
+        let node_type = |position: u32| pool.inventory.node(position).node_type;
+        let candidate = |position| Some((position, prepared.capacities.get(node_type(position))?));
+        let candidates: Vec<Candidate> = usable(pool, prepared, all).filter_map(candidate).collect();
+        let portions = choice::choose(&prepared.request, &pool.inventory, &candidates)?;
         let part = |(position, portion): (u32, Portion)| {
-            Some((position, prepared.planned_amounts(pool, node_type(position), portion)?))
+            let own = prepared.planned_amounts(pool, node_type(position), portion)?;
+            let changes = prepared.request.changes_features_of(pool.inventory.node_type(position));
+            Some((position, if changes { pool.total(position) } else { own }))
         };
         portions.into_iter().map(part).collect::<Option<_>>().map(Self::Fixed)
     }
@@ -73,9 +84,9 @@ impl Shape {
     /// The same with idle nodes. On these the job can start in any case.
     pub(super) fn idle(&self, pool: &Pool) -> Self {
         match self {
-            Self::Even(nodes, each) => {
-                let total = |(each, total): (&Option<Amounts>, &Amounts)| each.map(|_| *total);
-                Self::Even(*nodes, each.iter().zip(&pool.totals).map(total).collect())
+            Self::Even(nodes, Needs { amounts, .. }) => {
+                let amounts = amounts.with(|node_type| amounts.get(node_type).map(|_| Amounts::ALL));
+                Self::Even(*nodes, Needs { amounts, changing: BitSet::default() })
             }
             Self::Fixed(nodes) => Self::Fixed(nodes.keys().map(|at| (*at, pool.total(*at))).collect()),
         }
@@ -93,12 +104,16 @@ impl Shape {
     #[inline]
     pub(super) fn need(&self, pool: &Pool, position: u32) -> Option<Amounts> {
         match self {
-            Self::Even(_, each) => each[pool.inventory.node(position).node_type as usize],
+            Self::Even(_, Needs { amounts, changing }) => {
+                let node_type = pool.inventory.node(position).node_type;
+                let (own, total) = (amounts.get(node_type)?, pool.totals[node_type as usize]);
+                Some(if changing.contains(node_type) { total } else { own.min(total) })
+            }
             Self::Fixed(nodes) => nodes.get(&position).copied(),
         }
     }
 }
 
-fn excluded(pool: &Pool, request: &ResourceRequest, node_type: u32) -> u32 {
-    request.excluded.iter().filter(|position| pool.inventory.node(**position).node_type == node_type).count() as u32
+fn usable<'a>(pool: &'a Pool, prepared: &'a Prepared, all: &'a [u32]) -> impl Iterator<Item = u32> + 'a {
+    prepared.nodes(pool, all).filter(|position| pool.nodes[*position as usize].usable)
 }

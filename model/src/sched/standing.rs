@@ -8,22 +8,21 @@ use muster_proto::durable::{Claim, NodeAllocation, Placement, TaskRange, Waiting
 
 use crate::inventory::Inventory;
 use crate::policy::allocation::Nodes as _;
-use crate::policy::priority::{Course, Priorities, QueuePriority};
+use crate::policy::priority::{Priorities, QueuePriority};
 use crate::policy::reservation::Reservations;
-use crate::policy::{Denial, Readiness, partition};
+use crate::policy::{Denial, Readiness};
 use crate::resources::licenses::FreeLicenses;
 use crate::resources::{JobClass, NodeFree};
 use crate::sched::account_limits::AccountLimits;
 use crate::sched::class_plan::ClassPlan;
-use crate::sched::contender;
-use crate::sched::follow::ReadMark;
 use crate::sched::het::Component;
 use crate::sched::known::Known;
 use crate::sched::limits::Limits;
+use crate::sched::look::ReadMark;
 use crate::sched::never::Never;
 use crate::sched::pending_reason::{PendingReason, Shown, news};
 use crate::sched::pool::{Pool, Running, seconds};
-use crate::sched::queue::{Place, Queue, Rank, Scope, Tier, course_of, queue_number};
+use crate::sched::queue::{Queue, Rank, course_of, queue_number};
 use crate::sched::refusals::Refusals;
 use crate::sched::requests::Requests;
 use crate::sched::reserved::next_change;
@@ -80,8 +79,9 @@ impl Job {
         Self { rank, class, array, throttle, immediate: job.immediate, shown }
     }
 
-    pub(super) fn shown(&self) -> Shown {
-        self.shown.as_deref().cloned().unwrap_or_else(Shown::usual)
+    /// What a reason is compared with. An immediate job is cancelled with its reason, so that counts as news in any case.
+    fn shown_for_news(&self) -> Shown {
+        if self.immediate { Shown::default() } else { self.shown.as_deref().cloned().unwrap_or_else(Shown::usual) }
     }
 }
 
@@ -107,7 +107,7 @@ pub struct Standing {
     pub(super) pool: Pool,
     pub(super) scopes: Arc<Scopes>,
     pub(super) queue: Queue,
-    requests: Requests,
+    pub(super) requests: Requests,
     /// The jobs of the queue, by sluid.
     pub(super) jobs: BTreeMap<u64, Job>,
     /// The further components of those that are heterogeneous.
@@ -123,6 +123,8 @@ pub struct Standing {
     pub(super) opened: bool,
     /// Jobs that were added to the queue since then.
     pub(super) new: BTreeSet<u64>,
+    /// The jobs of the queue that are cancelled if they cannot start. Each cycle looks at them.
+    pub(super) immediate: BTreeSet<u64>,
     pub(super) known: Known,
     pub(super) never: Never,
     /// By class, and by number of the partition.
@@ -142,8 +144,9 @@ pub struct Standing {
     pub(super) restarts: BTreeMap<u64, Restart>,
     /// What priorities depend on.
     pub(super) priorities: Priorities,
-    /// The sum of each class that was looked at, by its number.
-    pub(super) class_priorities: BTreeMap<u64, Option<i64>>,
+    /// Jobs that are read again after each change of the site, because their class alone does not decide their place: those that
+    /// are heterogeneous, or restart.
+    pub(super) own_rules: BTreeSet<u64>,
     /// Limits of associations and QOS.
     pub(super) accounts: AccountLimits,
     /// When the next reservation begins or ends.
@@ -160,7 +163,7 @@ impl Standing {
         Self { pool: Pool::new(inventory, seconds(now_ms)), scopes, now_ms, priorities, ..Self::default() }
     }
 
-    /// Replaces the reservations. Jobs that wait may use the same ones as before.
+    /// Replaces the reservations.
     pub(super) fn put_reservations(&mut self, all: Arc<Reservations>) {
         if Arc::ptr_eq(&all, &self.pool.reservations) {
             return;
@@ -168,6 +171,11 @@ impl Standing {
         Arc::make_mut(&mut self.scopes).follow(&all);
         self.pool.put_reservations(all);
         self.reservations_change = next_change(self.pool.reservations.iter(), self.pool.now, false);
+        self.forget_conclusions();
+    }
+
+    /// Jobs may have other nodes or rights than earlier cycles have found.
+    pub(super) fn forget_conclusions(&mut self) {
         self.refusals.changes.usable += 1;
         self.class_plans.clear();
         (self.never, self.opened) = (Never::default(), true);
@@ -213,13 +221,15 @@ impl Standing {
         if readiness.is_ok() && before.as_ref().is_some_and(|before| (before.rank, before.class) == (rank, class)) {
             let queued = Job::new(rank, class, job);
             self.opened |= queued.array != before.and_then(|before| before.array);
-            self.jobs.insert(sluid, queued);
-            return;
+            return self.insert(queued);
         }
         self.leave(before);
         let admitted = match readiness {
             Ok(()) if !job.further.is_empty() => self.admit_het_job(sluid, class, &job),
-            Ok(()) => self.admit_class(class, &job.class),
+            Ok(()) => {
+                self.admit_class(class, &job.class, &job.class);
+                Ok(())
+            }
             // The reason was set when the job was held.
             Err(Denial::Held) => return,
             Err(denial) => Err(denial.into()),
@@ -231,17 +241,40 @@ impl Standing {
             return;
         }
         self.queue.insert(class, rank);
-        self.jobs.insert(sluid, Job::new(rank, class, job));
+        self.insert(Job::new(rank, class, job));
         self.new.insert(sluid);
+    }
+
+    fn insert(&mut self, job: Job) {
+        let sluid = job.rank.sluid;
+        if job.immediate {
+            self.immediate.insert(sluid);
+        }
+        self.jobs.insert(sluid, job);
+        self.note_denial(sluid);
+    }
+
+    /// If no partition admits a job of the queue, the next plan says why, unless its row does already.
+    pub(super) fn note_denial(&mut self, sluid: u64) {
+        let job = &self.jobs[&sluid];
+        let denial = self.queue.classes[&job.class].denial.as_ref().map(|reason| (reason, job.shown_for_news()));
+        match denial.filter(|(reason, shown)| news(sluid, shown, reason, self.now_ms, 0).is_some()) {
+            Some((reason, shown)) => self.untold.insert(sluid, (reason.clone(), shown)),
+            None => self.untold.remove(&sluid),
+        };
     }
 
     /// A copy in which a waiting job has another request, and the same priority. `None`: no partition admits that.
     pub(super) fn with_class(&self, sluid: u64, class: &Arc<JobClass>) -> Option<Self> {
         let job = self.jobs.get(&sluid)?;
+        let own = self.queue.classes.get(&job.class).filter(|own| own.denial.is_none())?;
         let number = queue_number(TRIAL_CLASS, course_of(job.class));
         let mut copy = self.clone();
         copy.leave(Some(job.clone()));
-        copy.admit_class(number, class).ok()?;
+        copy.admit_class(number, class, &own.class);
+        if copy.queue.classes[&number].denial.is_some() {
+            return None;
+        }
         copy.queue.insert(number, job.rank);
         copy.jobs.insert(sluid, Job { class: number, ..job.clone() });
         copy.opened = true;
@@ -269,66 +302,9 @@ impl Standing {
         let Some(job) = job else { return };
         self.queue.remove(job.class, job.rank);
         self.new.remove(&job.rank.sluid);
+        self.immediate.remove(&job.rank.sluid);
         self.components.remove(&job.rank.sluid);
         self.opened |= self.known.planned.contains(&job.rank.sluid);
-    }
-
-    /// Makes a place in the queue for jobs of this class, or returns why none of them can start.
-    fn admit_class(&mut self, number: u64, class: &Arc<JobClass>) -> Result<(), PendingReason> {
-        if self.queue.classes.contains_key(&number) {
-            return Ok(());
-        }
-        let mut places = self.places_of(class)?;
-        if class.partitions.len() > 1 && course_of(number) != Course::Fixed {
-            places.iter_mut().for_each(|place| place.offset = self.priorities.offset_in(class, &place.scope.partition));
-        }
-        self.queue.add_class(number, class.clone(), places, self.priorities.bonus(class));
-        Ok(())
-    }
-
-    /// Where jobs of this class may start.
-    pub(super) fn places_of(&mut self, class: &Arc<JobClass>) -> Result<Vec<Place>, PendingReason> {
-        let mut places: Vec<Place> = Vec::new();
-        let mut reasons = Vec::new();
-        let choices = self.pool.reservations.choices(class, self.accounts.accounting(), &self.pool.inventory);
-        let reservations: Vec<u32> = choices.into_iter().map(|choice| choice.map_or(0, |it| it.row.id)).collect();
-        if reservations.is_empty() {
-            return Err(Denial::Reservation.into());
-        }
-        let scopes = reservations.iter().flat_map(|reservation| {
-            class.partitions.iter().map(|name| Scope { partition: name.clone(), reservation: *reservation })
-        });
-        for (number, scope) in scopes.enumerate() {
-            match self.place(class, number, scope.clone()) {
-                Ok(place) if places.iter().all(|known| known.scope != place.scope) => places.push(place),
-                Ok(_) => {}
-                Err(denial) => {
-                    let partition = self.pool.inventory.partitions.get(&scope.partition);
-                    let text = partition
-                        .map(|it| partition::account_text(denial, class, &it.rules, self.accounts.accounting()));
-                    reasons.push(PendingReason { detail: text.unwrap_or_default(), ..denial.into() });
-                }
-            }
-        }
-        if places.is_empty() {
-            return Err(reasons.into_iter().min_by_key(PendingReason::severity).unwrap_or_default());
-        }
-        Ok(places)
-    }
-
-    fn place(&mut self, class: &Arc<JobClass>, number: usize, scope: Scope) -> Result<Place, Denial> {
-        let inventory = &self.pool.inventory;
-        let partition = inventory.partitions.get(&scope.partition).ok_or(Denial::Partition)?;
-        partition::admits(class, partition, inventory, self.accounts.accounting(), scope.reservation != 0)?;
-        if scope.reservation != 0 {
-            Arc::make_mut(&mut self.scopes).add(&scope, &self.pool.reservations);
-        }
-        let partition = self.scopes.get(&scope).ok_or(Denial::Partition)?;
-        let (prepared, demand) = self.requests.prepare(&self.pool, class, &scope, partition)?;
-        let contender = contender::kind(self.accounts.preempt_rules(), &prepared, partition, &self.pool);
-        let demand = demand.of_contender(contender);
-        let tier = Tier { has_reservation: !class.reservation.is_empty(), partition: partition.rules.priority_tier };
-        Ok(Place { scope, tier, offset: 0, number, demand })
     }
 
     /// Replaces what is known about a job's attempt, which has resources on `nodes` (positions). `None`: it has none.
@@ -392,18 +368,15 @@ impl Standing {
 
     /// Whether there is no job that could start, and no reason to write.
     pub fn has_nothing_to_do(&self) -> bool {
-        self.jobs.is_empty() && self.untold.is_empty() && self.restarts.is_empty()
+        !self.queue.has_turns() && self.untold.is_empty() && self.restarts.is_empty()
     }
 
     /// The reasons that rows do not show yet: those in `found`, and those of jobs that cannot start whatever is free.
     pub(super) fn news(&self, found: &[(u64, PendingReason)], limits: &Limits) -> Vec<WaitingJob> {
         let resolution_ms = u64::from(limits.bf_resolution_s) * 1_000;
         let own = self.untold.iter().map(|(sluid, (reason, shown))| (*sluid, reason, shown.clone()));
-        let queued = found.iter().filter_map(|(sluid, reason)| {
-            let job = self.jobs.get(sluid)?;
-            // An immediate job is cancelled with the reason, so it counts as news in any case.
-            Some((*sluid, reason, if job.immediate { Shown::default() } else { job.shown() }))
-        });
+        let queued =
+            found.iter().filter_map(|(sluid, reason)| Some((*sluid, reason, self.jobs.get(sluid)?.shown_for_news())));
         let all = queued.chain(own);
         let new = all.filter_map(|(sluid, reason, shown)| news(sluid, &shown, reason, self.now_ms, resolution_ms));
         new.take(limits.max_waiting_jobs).collect()

@@ -143,8 +143,7 @@ impl Standing {
             let scope = Scope { partition: name.clone(), reservation: 0 };
             let prepared = Prepared::new(&self.pool, class, &scope, partition).ok()?;
             let mut plan = ClassPlan::new(prepared.into());
-            let usable = self.pool.nodes_of(partition).usable;
-            plan.update(&self.pool, partition, &usable).then(|| plan.earliest(&self.pool, self.pool.now))?
+            plan.update(&self.pool, partition).then(|| plan.earliest(&self.pool, self.pool.now))?
         });
         starts.map(|opening| u64::from(opening.start) * 1_000).min()
     }

@@ -66,21 +66,20 @@ fn earliest_in(
     from: Time,
 ) -> Option<(Time, Estimate)> {
     let prepared = Prepared::new(pool, class, scope, partition).ok()?;
-    let nodes = pool.nodes_of(partition);
     let estimate = |cpus, positions: Vec<u32>| {
         let (nodes, partition) = (pool.inventory.fold(positions), partition.rules.name.clone());
         Estimate { start_ms: 0, cpus, nodes, partition }
     };
     if from == pool.now && pool.has_licenses(&prepared) {
         let demand = Demand::of(&prepared, pool)?;
-        if let Found::Nodes(allocation) = pool.find(&prepared, &demand, &nodes.open) {
+        if let Found::Nodes(allocation) = pool.find(&prepared, &demand, &pool.open_nodes(partition)) {
             let positions = allocation.nodes.iter().filter_map(|part| pool.inventory.position_of(part.node));
             let cpus = allocation.nodes.iter().map(|part| part.cpus).sum();
             return Some((from, estimate(cpus, positions.collect())));
         }
     }
     let mut plan = ClassPlan::new(prepared.into());
-    plan.update(pool, partition, &nodes.usable).then_some(())?;
+    plan.update(pool, partition).then_some(())?;
     let opening = plan.earliest(pool, from)?;
     let cpus = |(position, amounts): &(u32, Amounts)| {
         amounts.cores() * pool.inventory.node_type(*position).total.cpus_per_core()

@@ -6,11 +6,12 @@
 mod workload;
 
 use std::process::Command;
+use std::sync::Arc;
 
 use anyhow::{Error, Result, bail, ensure};
-use muster_model::cluster::Outcome;
+use muster_model::cluster::{Job, Outcome};
 use muster_model::sched::{Limits, Standing};
-use muster_proto::durable::{CommitPlan, command::Body};
+use muster_proto::durable::{CommitPlan, UpdateJob, UpdateNode, UpdatePartition, command::Body};
 use muster_simulate::VirtualCluster;
 use rustix::time::{ClockId, clock_gettime};
 
@@ -49,13 +50,14 @@ pub(crate) enum Mix {
 }
 
 /// The options of each row.
-const TABLE: [&str; 21] = [
+const TABLE: [&str; 22] = [
     "--nodes 100 --jobs 1000",
     "--nodes 1000 --jobs 1000 --kinds 1",
     "--nodes 1000 --jobs 1000",
     "--nodes 1000 --types 30 --jobs 10000",
     "--nodes 1000 --jobs 100000 --kinds 100000",
     "--nodes 10000 --types 30 --jobs 10000",
+    "--nodes 10000 --types 10000 --jobs 10000",
     "--nodes 10000 --types 30 --jobs 10000 --blocks",
     "--nodes 10000 --types 30 --jobs 100000 --busy 70",
     "--nodes 10000 --types 30 --jobs 100000",
@@ -74,7 +76,8 @@ const TABLE: [&str; 21] = [
 ];
 
 const HEAD: &str = "| nodes, types, waiting, requests, busy % | submit, µs | first reading | holds the state | apply \
-    | after an end (longest) | after a submit | with estimates | MiB |\n|---|---|---|---|---|---|---|---|---|";
+    | after an end (longest) | after a submit | with estimates | after new features | after a change of the partition \
+    | why | MiB |\n|---|---|---|---|---|---|---|---|---|---|---|---|";
 
 /// Durations in ms.
 #[derive(Clone, Copy, Debug)]
@@ -120,9 +123,18 @@ pub(crate) fn run(size: &Sched) -> Result<()> {
     });
     let submitted = submitted.collect::<Result<Vec<_>>>()?;
     let estimated = (0..3).map(|_| site.cycle(true)).collect::<Result<Vec<_>>>()?;
+    let of_features = site.cycles_after(|number| {
+        let features = Some(format!("image{number}"));
+        Body::UpdateNode(UpdateNode { names: "t0n0".into(), features, ..UpdateNode::default() })
+    })?;
+    let of_partition = site.cycles_after(|number| {
+        let keys = [("MaxTime".to_owned(), format!("{}-0", 10 + number))].into();
+        Body::UpdatePartition(UpdatePartition { name: "p".into(), keys, ..UpdatePartition::default() })
+    })?;
+    let why = site.why_ms();
     let median = |cycles: &[Cycle], part: fn(&Cycle) -> f64| super::median(cycles.iter().map(part).collect());
     println!(
-        "{HEAD}\n| {} | {:.0} | {first_reading:.0} | {:.2} | {:.2} | {:.1} ({:.1}) | {:.2} | {:.0} | {:.0} |",
+        "{HEAD}\n| {} | {:.0} | {first_reading:.0} | {:.2} | {:.2} | {:.1} ({:.1}) | {:.2} | {:.0} | {:.0} | {:.0} | {why:.0} | {:.0} |",
         size.title(),
         submits * 1e3 / f64::from(size.jobs),
         median(&ended, |cycle| cycle.read),
@@ -131,6 +143,8 @@ pub(crate) fn run(size: &Sched) -> Result<()> {
         ended.iter().map(|cycle| cycle.all).fold(0.0, f64::max),
         median(&submitted, |cycle| cycle.all),
         median(&estimated, |cycle| cycle.all),
+        median(&of_features, |cycle| cycle.all),
+        median(&of_partition, |cycle| cycle.all),
         resident_mib(),
     );
     Ok(())
@@ -159,6 +173,26 @@ impl Scheduled {
         let ((), took) = timed(|| self.standing = Standing::of(self.cluster.state()));
         while self.cycle(false)?.started > 0 {}
         Ok(took)
+    }
+
+    /// Three changes by an administrator, each with the cycle that follows it.
+    fn cycles_after(&mut self, change: impl Fn(u32) -> Body) -> Result<Vec<Cycle>> {
+        let cycle = |number| {
+            self.cluster.request(change(number)).map_err(Error::msg)?;
+            self.cycle(false)
+        };
+        (0..3).map(cycle).collect()
+    }
+
+    /// The median time of `muster why` for some of the waiting jobs.
+    fn why_ms(&mut self) -> f64 {
+        let (state, standing) = (self.cluster.state(), &mut self.standing);
+        let time = |job: &Arc<Job>| {
+            standing.catch_up(state, 0);
+            let class_after = |update: &UpdateJob| state.class_after_update(job, update);
+            timed(|| standing.why(job, &state.readiness(job), &Limits::default(), &class_after)).1
+        };
+        super::median(state.jobs.startable().take(5).map(time).collect())
     }
 
     fn cycle(&mut self, estimates: bool) -> Result<Cycle> {

@@ -169,7 +169,8 @@ fn duty(cluster: &Cluster, name: &str, now_ms: u64, random: &mut StdRng) -> Opti
 
 fn plan(cluster: &Cluster) -> Option<String> {
     let plan = Standing::of(cluster).plan(&Limits::default());
-    if plan == (CommitPlan { considered: plan.considered, ..CommitPlan::default() }) {
+    let CommitPlan { considered, site_changes, .. } = plan;
+    if plan == (CommitPlan { considered, site_changes, ..CommitPlan::default() }) {
         return None;
     }
     text(schema::text("CommitPlan", &plan))

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use muster_fields::json;
 use muster_fields::text::Durations;
 use muster_proto::wire::read_script::Stored;
-use muster_proto::wire::{ListAccounting, reply, request};
+use muster_proto::wire::{AccountingPart, ListAccounting, reply, request};
 
 use super::kept::{KeptRun, KeptRuns};
 use super::query::HistoryQuery;
@@ -59,7 +59,8 @@ pub(super) fn print<'a>(
 /// What Slurm says if one of the names is no QOS.
 async fn unknown_qos(reach: &Reach, names: &[String]) -> Option<String> {
     names.first()?;
-    let answer = reach.client.call(request::Body::ListAccounting(ListAccounting::default())).await;
+    let only_qos = ListAccounting { part: Some(AccountingPart::default()), ..ListAccounting::default() };
+    let answer = reach.client.call(request::Body::ListAccounting(only_qos)).await;
     let Ok(reply::Body::Accounting(list)) = answer else { return None };
     let known: Vec<String> = list.qos.into_iter().map(|qos| qos.name).collect();
     let name = names.iter().find(|name| !known.contains(name))?;

@@ -5,14 +5,12 @@ use std::io::stdin;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use rustix::termios::{LocalModes, OptionalActions, SpecialCodeIndex, Termios, tcgetattr, tcsetattr};
 
-use crate::connect::to_stdout;
+use crate::connect::{LINE_BYTES_MAX, LineTooLong, to_stdout};
 
 /// How long the user has to answer.
 const PATIENCE: Timespec = Timespec { tv_sec: 30, tv_nsec: 0 };
 /// The key for the end of input, which arrives as a byte while the terminal passes on single keys.
 const CTRL_D: u8 = 4;
-/// Longest command, bytes.
-const LINE_BYTES_MAX: usize = 64 * 1024;
 
 /// Asks on standard output. The answer is one letter; a line end, the end of input and no answer mean no.
 pub(super) fn confirms(question: &str) -> bool {
@@ -56,16 +54,16 @@ impl Drop for SingleKeys {
 }
 
 /// The next line without its end; `None`: there is no more.
-pub(super) fn line() -> Option<String> {
+pub(super) fn line() -> Result<Option<String>, LineTooLong> {
     let mut line = Vec::new();
     while line.len() < LINE_BYTES_MAX {
         match letter() {
-            Some(b'\n') => return Some(text(line)),
+            Some(b'\n') => return Ok(Some(text(line))),
             Some(letter) => line.push(letter),
-            None => break,
+            None => return Ok((!line.is_empty()).then(|| text(line))),
         }
     }
-    (!line.is_empty()).then(|| text(line))
+    Err(LineTooLong)
 }
 
 fn letter() -> Option<u8> {

@@ -18,9 +18,10 @@ pub(super) fn run(mut session: Session) -> u8 {
     let is_terminal = stdin().is_terminal();
     let (mut code, mut last) = (0, Vec::new());
     loop {
-        let Some(line) = to_stdout(PROMPT).then(input::line).flatten() else {
+        let read = if to_stdout(PROMPT) { input::line() } else { Ok(None) };
+        let Ok(Some(line)) = read else {
             let _closed = to_stdout("\n");
-            return code;
+            return read.map_or_else(|why| Stop::error(format!("sacctmgr: error: {why}")).report(), |_| code);
         };
         // In a script, Slurm repeats the line.
         if !is_terminal && !to_stdout(&format!("{line}\n")) {

@@ -3,12 +3,13 @@
 use std::cell::{OnceCell, RefCell};
 
 use muster_channel::CallError;
+use muster_fields::accounts::part::PartOf;
 use muster_fields::accounts::texts::Effects;
 use muster_fields::accounts::{Conditions, Directory, Key};
 use muster_fields::json::Writer;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::{AccountingChange, ChangeAccounting};
-use muster_proto::wire::{ListAccounting, reply, request};
+use muster_proto::wire::{AccountingPart, ListAccounting, reply, request};
 use muster_simulate::VirtualCluster;
 
 use super::input::confirms;
@@ -146,13 +147,22 @@ impl Session {
 
     /// The accounts as they are now.
     pub(super) fn directory(&self) -> Result<Directory, Stop> {
-        self.directory_for(&Conditions::default())
+        self.listed(ListAccounting::default())
     }
 
-    /// The same, and with `WithDeleted` also those that were deleted.
-    pub(super) fn directory_for(&self, conditions: &Conditions) -> Result<Directory, Stop> {
+    /// At least this part of them.
+    pub(super) fn directory_with(&self, part: AccountingPart) -> Result<Directory, Stop> {
+        self.listed(ListAccounting { part: Some(part), ..ListAccounting::default() })
+    }
+
+    /// At least those that the conditions can take. With `WithDeleted` also those that were deleted.
+    pub(super) fn directory_for(&self, conditions: &Conditions, part_of: PartOf) -> Result<Directory, Stop> {
         let with_deleted = conditions.has(Key::WithDeleted);
-        match self.call(request::Body::ListAccounting(ListAccounting { with_deleted, with_use: false }))? {
+        self.listed(ListAccounting { with_deleted, with_use: false, part: part_of(conditions) })
+    }
+
+    fn listed(&self, question: ListAccounting) -> Result<Directory, Stop> {
+        match self.call(request::Body::ListAccounting(question))? {
             Ok(reply::Body::Accounting(list)) => {
                 self.hear_of_others(list.has_other_clusters)?;
                 Ok(Directory::new(list))

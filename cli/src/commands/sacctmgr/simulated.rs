@@ -11,8 +11,8 @@ pub(super) fn answer(cluster: &mut VirtualCluster, body: request::Body) -> Resul
     let refused = |error, message| CallError::Refused(Failure { error, message, ..Failure::default() });
     let (state, other) = (cluster.state(), errno::ESLURM_NOT_SUPPORTED.code);
     match body {
-        request::Body::ListAccounting(_) => {
-            Ok(reply::Body::Accounting(state.accounting.list(state.meta().cluster_name.clone())))
+        request::Body::ListAccounting(request) => {
+            Ok(reply::Body::Accounting(state.accounting.list(state.meta().cluster_name.clone(), request.part.as_ref())))
         }
         request::Body::PlanAccounting(change) => match state.plan_accounting(&VirtualCluster::origin(), &change) {
             Ok(effects) => Ok(reply::Body::AccountingPlan(AccountingPlan { effects, has_other_clusters: false })),

@@ -1,7 +1,6 @@
 //! Cancels one job at a time: lists it, asks for confirmation (`-i`) or prints it (`-v`), then cancels it.
 
 use std::collections::BTreeSet;
-use std::io::BufRead;
 
 use muster_dialect::errno;
 use muster_dialect::jobid::{ArraySel, JobSpec};
@@ -13,7 +12,7 @@ use muster_proto::wire::ListJobs;
 
 use super::kill;
 use super::query::CancelQuery;
-use crate::connect::{Client, Refusal, Reporter, to_stdout};
+use crate::connect::{Client, Refusal, Reporter, to_stdout, typed_line};
 
 /// Goes through the ids, or else through the jobs that match. The exit code.
 pub(crate) async fn each(client: &Client, query: &CancelQuery, spares_cron_jobs: bool, reporter: Reporter) -> u8 {
@@ -138,9 +137,7 @@ fn confirmed(id: &JobSpec, job: &Job) -> bool {
     let what = if id.step.is_some() { "step_id" } else { "job_id" };
     let question = format!("Cancel {what}={id} name={name} partition={partition} [y/n]? ");
     let _closed = to_stdout(&printable(&question));
-    let mut answer = String::new();
-    let read = std::io::stdin().lock().read_line(&mut answer);
-    read.is_ok() && answer.trim_start().starts_with(['y', 'Y'])
+    typed_line().ok().flatten().is_some_and(|answer| answer.trim_start().starts_with(['y', 'Y']))
 }
 
 #[cfg(test)]

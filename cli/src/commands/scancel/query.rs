@@ -1,7 +1,7 @@
 //! The jobs to cancel, from options, environment and ids. All are checked.
 
 use muster_dialect::job_conditions::{ConditionKey, JobConditions};
-use muster_dialect::jobid::JobSpec;
+use muster_dialect::jobid::{JobSpec, TooManyTasks};
 use muster_dialect::options::Parsed;
 use muster_dialect::signal;
 use muster_dialect::state::JobState;
@@ -32,6 +32,8 @@ pub(crate) enum CancelQueryError {
     Nothing,
     #[error("more than {IDS_MAX} job ids")]
     TooMany,
+    #[error(transparent)]
+    TooManyTasks(TooManyTasks),
     #[error("--{0}: not supported by this version")]
     NotBuilt(&'static str),
 }
@@ -91,10 +93,11 @@ impl CancelQuery {
                 check_condition(&source, values).map_err(CancelQueryError::Condition)?;
             }
         }
-        for word in &parsed.operands {
+        let ids_of = |word: &String| {
             let ids = JobSpec::parse_list(word).ok().filter(|ids| !ids.is_empty() && ids.iter().all(acceptable));
-            query.ids.extend(ids.ok_or_else(|| CancelQueryError::Id(word.clone()))?);
-        }
+            ids.ok_or_else(|| CancelQueryError::Id(word.clone()))
+        };
+        query.ids.extend(JobSpec::join(parsed.operands.iter().map(ids_of), CancelQueryError::TooManyTasks)?);
         if query.ids.len() > IDS_MAX {
             return Err(CancelQueryError::TooMany);
         }

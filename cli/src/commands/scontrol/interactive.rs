@@ -1,13 +1,10 @@
 //! Without a command: lines from standard input, one command each, until `exit` or the end.
 
-use std::io::{BufRead, IsTerminal, stdin};
+use std::io::{IsTerminal, stdin};
 
 use super::{Control, verb};
-use crate::connect::to_stdout;
+use crate::connect::{to_stdout, typed_line};
 use crate::request::split_line;
-
-/// Longest line that is read, bytes.
-const LINE_BYTES_MAX: usize = 64 * 1024;
 
 /// As in Slurm, the exit code says whether any command has failed.
 pub(super) fn run(mut control: Control) -> u8 {
@@ -18,12 +15,11 @@ pub(super) fn run(mut control: Control) -> u8 {
         if prompt && !to_stdout("scontrol: ") {
             return code;
         }
-        let mut line = String::new();
-        match stdin().lock().read_line(&mut line) {
-            Ok(0) | Err(_) => return code,
-            Ok(length) if length > LINE_BYTES_MAX => return control.fail("line too long"),
-            Ok(_) => {}
-        }
+        let line = match typed_line() {
+            Ok(Some(line)) => line,
+            Ok(None) => return code,
+            Err(why) => return control.fail(&why.to_string()),
+        };
         // `!!` repeats the previous command.
         if line.trim() != "!!" {
             words = split_line(&line);

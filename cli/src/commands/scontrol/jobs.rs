@@ -8,7 +8,8 @@ use muster_dialect::jobid::{ArraySel, JobSpec};
 use muster_dialect::state::JobState;
 use muster_fields::records::Job;
 use muster_fields::request::target;
-use muster_proto::durable::{JobField, JobTarget, NotifyJob, RequeueJob, SuspendJob, TopJobs, UpdateJob};
+use muster_proto::durable::{JobField, NotifyJob, RequeueJob, SuspendJob, TopJobs, UpdateJob};
+use muster_proto::wire::for_each_job::Change;
 use muster_proto::wire::{JobNow, ListJobs, WaitJob, reply, request, wait_job};
 use nix::sys::signal::{SigSet, Signal};
 
@@ -18,37 +19,15 @@ use crate::connect::{Reach, Refusal, block_on};
 /// How long one wait lasts before it is asked again, ms.
 const PATIENCE_MS: u32 = 20_000;
 
-impl Control {
-    /// As in Slurm, the lines of submit filters are printed as errors, also if the change succeeds.
-    pub(super) async fn change_job(&self, reach: &crate::connect::Reach, body: request::Body) -> Result<(), Refusal> {
-        let is_update = matches!(body, request::Body::UpdateJob(_));
-        let is_requeue = matches!(body, request::Body::RequeueJob(_));
-        let done = change(reach, body).await.inspect_err(|refusal| {
-            self.reporter.error(&refusal.filter.message);
-            // Slurm's text alone does not say why a job has no script, or cannot be requeued.
-            if refusal.error == errno::ESLURM_JOB_SCRIPT_MISSING
-                || (is_requeue && refusal.error == errno::ESLURM_NOT_SUPPORTED)
-            {
-                refusal.before.iter().for_each(|line| self.reporter.error(line));
-            }
-        })?;
-        self.reporter.error(if is_update { done.message.trim_end() } else { "" });
-        Ok(())
-    }
-}
-
 pub(super) fn hold(control: &Control, ids: &[String], by_user: bool) -> u8 {
-    let body = move |target| {
-        let field = if by_user { JobField::UserHold } else { JobField::Hold };
-        request::Body::UpdateJob(UpdateJob::of(target).with(field, |spec| spec.policy.hold = true))
-    };
-    each(control, ids, "hold", body, Some("slurm_suspend error:"))
+    let field = if by_user { JobField::UserHold } else { JobField::Hold };
+    let update = UpdateJob::default().with(field, |spec| spec.policy.hold = true);
+    each(control, ids, "hold", &Change::Update(update), Some("slurm_suspend error:"))
 }
 
 pub(super) fn release(control: &Control, ids: &[String]) -> u8 {
-    let body =
-        |target| request::Body::UpdateJob(UpdateJob::of(target).with(JobField::Hold, |spec| spec.policy.hold = false));
-    each(control, ids, "release", body, Some("slurm_suspend error:"))
+    let update = UpdateJob::default().with(JobField::Hold, |spec| spec.policy.hold = false);
+    each(control, ids, "release", &Change::Update(update), Some("slurm_suspend error:"))
 }
 
 /// Options may precede the ids: `incomplete`, `State=SpecialExit`.
@@ -66,10 +45,8 @@ pub(super) fn requeue(control: &Control, words: &[String], hold: bool) -> u8 {
         // The SIGTERM that ends the job may arrive before the answer. submitit would take that for a failed requeue.
         let _blocked = SigSet::from(Signal::SIGTERM).thread_block();
     }
-    let body = move |target| {
-        request::Body::RequeueJob(RequeueJob { target: Some(target), hold, special_exit: special, incomplete })
-    };
-    each(control, &ids, if hold { "requeuehold" } else { "requeue" }, body, None)
+    let requeue = Change::Requeue(RequeueJob { target: None, hold, special_exit: special, incomplete });
+    each(control, &ids, if hold { "requeuehold" } else { "requeue" }, &requeue, None)
 }
 
 /// Whether one of the ids is that of the job or array in which this command runs.
@@ -88,21 +65,13 @@ pub(super) fn suspend(control: &Control, ids: &[String], resume: bool) -> u8 {
         Ok(reach) => reach,
         Err(code) => return code,
     };
-    let mut named = Vec::new();
-    for word in ids {
-        match job_ids(word) {
-            Some(ids) => named.extend(ids),
-            None => return told(control, word, "Invalid job id specified", None),
-        }
-    }
-    let mut code = 0;
-    for id in named {
-        let body = request::Body::SuspendJob(SuspendJob { target: Some(target(&id)), resume });
-        if let Err(refusal) = block_on(change(&reach, body)) {
-            code = not_suspended(control, &id, &refusal);
-        }
-    }
-    code
+    let lists = ids.iter().map(|word| job_ids(word).ok_or_else(|| (word, "Invalid job id specified".to_owned())));
+    let named = match joined(control, lists, None) {
+        Ok(named) => named,
+        Err(code) => return code,
+    };
+    let suspend = Change::Suspend(SuspendJob { target: None, resume });
+    control.change_each(&reach, &named, &suspend, |id, refusal| not_suspended(control, id, refusal))
 }
 
 /// Slurm answers for tasks by themselves, and has no answer of that kind for a job that it does not know.
@@ -117,10 +86,10 @@ fn not_suspended(control: &Control, id: &JobSpec, refusal: &Refusal) -> u8 {
 }
 
 pub(super) fn top(control: &Control, words: &[String]) -> u8 {
-    let ids: Option<Vec<_>> = words.iter().map(|word| job_ids(word)).collect();
+    let ids: Option<Vec<_>> = words.iter().map(|word| job_ids(word).filter(|ids| ids.iter().all(is_one_job))).collect();
     let ids = match ids {
         _ if words.is_empty() => return control.fail("too few arguments for keyword:top"),
-        Some(ids) if ids.iter().flatten().all(is_one_job) => ids.concat(),
+        Some(ids) => ids.concat(),
         _ => return control.fail("Invalid job id specified"),
     };
     let reach = match control.reach() {
@@ -145,14 +114,7 @@ pub(super) fn notify(control: &Control, words: &[String]) -> u8 {
     asked.map_or_else(|why| control.fail(&format!("job notify failure: {why}")), |_| 0)
 }
 
-/// Asks for each job by itself, so that one that fails does not keep the others from it.
-fn each(
-    control: &Control,
-    words: &[String],
-    verb: &str,
-    body: impl Fn(JobTarget) -> request::Body,
-    then: Option<&str>,
-) -> u8 {
+fn each(control: &Control, words: &[String], verb: &str, change: &Change, then: Option<&str>) -> u8 {
     if words.is_empty() {
         return control.fail(&format!("too few arguments for keyword:{verb}"));
     }
@@ -161,20 +123,21 @@ fn each(
         Err(code) => return code,
     };
     // A word such as `user=bob` may be meant to spare jobs, so all words are read before the first change.
-    let mut ids = Vec::new();
-    for word in words {
-        match ids_of(&reach, word) {
-            Ok(named) => ids.extend(named),
-            Err(why) => return told(control, word, &why, then),
-        }
-    }
-    let mut code = 0;
-    for id in &ids {
-        if let Err(refusal) = block_on(control.change_job(&reach, body(target(id)))) {
-            code = told(control, &id.job.to_string(), &refusal.text, then);
-        }
-    }
-    code
+    let ids = match joined(control, words.iter().map(|word| ids_of(&reach, word).map_err(|why| (word, why))), then) {
+        Ok(ids) => ids,
+        Err(code) => return code,
+    };
+    control.change_each(&reach, &ids, change, |id, refusal| told(control, &id.job.to_string(), &refusal.text, then))
+}
+
+/// The ids of all words. A wrong word comes with a text for the user. `Err`: the exit code.
+fn joined<'a>(
+    control: &Control,
+    lists: impl Iterator<Item = Result<Vec<JobSpec>, (&'a String, String)>>,
+    then: Option<&str>,
+) -> Result<Vec<JobSpec>, u8> {
+    let lists = lists.map(|list| list.map_err(|(word, why)| told(control, word, &why, then)));
+    JobSpec::join(lists, |too_many| control.fail(&too_many.to_string()))
 }
 
 /// `12,13`, `JobId=12` or `JobName=x`. `Err`: a text for the user.

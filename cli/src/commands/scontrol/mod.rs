@@ -6,6 +6,7 @@ mod cluster;
 mod completing;
 mod configuration;
 mod data;
+mod each_job;
 mod getent;
 mod hosts;
 mod interactive;

@@ -36,8 +36,11 @@ pub(crate) fn run(words: &[String]) -> u8 {
         Ok(reply::Body::Done(_)) => 0,
         Ok(_) => 1,
         Err(error) => {
-            let what = if reset { "slurm_reset_statistics" } else { "slurm_get_statistics" };
-            reporter.bare(&format!("{what}: {}", Refusal::of(&error, "whether it was reset").text));
+            let (what, subject) = match reset {
+                true => ("slurm_reset_statistics", "whether it was reset"),
+                false => ("slurm_get_statistics", ""),
+            };
+            reporter.bare(&format!("{what}: {}", Refusal::of(&error, subject).text));
             // As Slurm exits here.
             255
         }

@@ -201,9 +201,10 @@ fn ids(text: &str) -> Result<Vec<JobSpec>, QueryError> {
         true => QueryError::Bare("slurm_load_jobs error: Invalid job id specified".to_owned()),
         false => QueryError::Value(format!("Invalid job id: {word}")),
     };
-    let parse = |word: &String| JobSpec::parse(word).map_err(|_| bad(word));
+    let parse = |word: &String| JobSpec::parse(word).map(|id| vec![id]).map_err(|_| bad(word));
+    let one_by_one = |_| JobSpec::join(words(text).iter().map(parse), |why| QueryError::Value(why.to_string()));
     // Commas inside of brackets belong to one id.
-    JobSpec::parse_list(text).or_else(|_| words(text).iter().map(parse).collect())
+    JobSpec::parse_list(text).or_else(one_by_one)
 }
 
 fn step_ids(text: &str) -> Result<Vec<JobSpec>, QueryError> {

@@ -8,7 +8,7 @@ use muster_dialect::options::{Found, Parsed};
 use super::kind::means;
 use super::print_report;
 use super::units::Units;
-use crate::connect::{Reporter, to_stdout};
+use crate::connect::{LineTooLong, Reporter, to_stdout, typed_line};
 use crate::listing::QueryError;
 use crate::request::{help, split_line, version};
 
@@ -59,9 +59,12 @@ impl Session {
             return session.run_command();
         }
         let mut code = 0;
-        while !session.is_over
-            && let Some(line) = next_line()
-        {
+        while !session.is_over {
+            let line = match next_line() {
+                Ok(Some(line)) => line,
+                Ok(None) => break,
+                Err(why) => return QueryError::Value(why.to_string()).report(reporter),
+            };
             let words = split_line(&line);
             match words.first() {
                 None => continue,
@@ -120,14 +123,14 @@ impl Session {
 }
 
 /// Prompts for a line. `None`: the input has ended, or no process reads the output.
-fn next_line() -> Option<String> {
+fn next_line() -> Result<Option<String>, LineTooLong> {
     if !to_stdout(PROMPT) {
-        return None;
+        return Ok(None);
     }
-    let line = stdin().lines().next().and_then(Result::ok);
+    let line = typed_line()?;
     // In a script, Slurm repeats the line.
     if line.is_none() || !stdin().is_terminal() {
         let _closed = to_stdout(&format!("{}\n", line.as_deref().unwrap_or_default()));
     }
-    line
+    Ok(line)
 }

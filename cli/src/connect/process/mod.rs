@@ -4,6 +4,6 @@ mod environment;
 mod identity;
 mod limits;
 
-pub(crate) use environment::{Export, ExportError, Variables};
+pub(crate) use environment::{ENVIRONMENT_BYTES_MAX, Export, ExportError, Variables};
 pub(crate) use identity::{Here, group_id, own_group_name, own_name, proper_name, user_id, user_name};
 pub(crate) use limits::{Propagate, captured};

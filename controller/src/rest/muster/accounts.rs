@@ -74,7 +74,7 @@ pub(super) async fn shares(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 async fn accounting(call: &RestCall, with_use: bool) -> Result<AccountingList, Problem> {
-    let question = ListAccounting { with_deleted: false, with_use };
+    let question = ListAccounting { with_deleted: false, with_use, part: None };
     match call.ask(Body::ListAccounting(question), "Unable to query limits").await? {
         Reply::Accounting(list) => Ok(list),
         _ => Err(unexpected()),

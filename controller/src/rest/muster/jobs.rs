@@ -28,7 +28,7 @@ pub(super) async fn why(call: &mut RestCall) -> Result<Answer, Problem> {
     };
     let mut canceller = None;
     if let Some(uid) = records.canceller() {
-        canceller = call.controller.users.by_uid(uid).await.ok().flatten().map(|user| user.name);
+        canceller = call.controller.users.login_name(uid).await;
     }
     Ok(Answer::own(&Why::from(explain(of_queue, &records, canceller.as_deref()))))
 }

@@ -79,7 +79,7 @@ async fn read<T: Send + 'static>(
     read: impl FnOnce(ChangeBuilder<'_>, &Member<'_>, &mut Warnings) -> Result<T, Problem> + Send + 'static,
 ) -> Result<T, Problem> {
     let (body, config, mut warnings) = (call.body.take(), config(call), Warnings::default());
-    let (result, warnings) = with_directory(call, false, move |directory| {
+    let (result, warnings) = with_directory(call, move |directory| {
         (read(ChangeBuilder::new(directory, &config), &Member::root(&body), &mut warnings), warnings)
     })
     .await?;

@@ -48,7 +48,7 @@ pub(super) async fn clusters(call: &mut RestCall) -> Result<Answer, Problem> {
     let (conditions, config) = (filters::conditions(call, &filters::CLUSTERS)?, config(call));
     let resources = resources(call).await?;
     let amounts = resources.tres.clone();
-    let all = with_directory(call, false, move |it| site::clusters(it, &conditions, &config, &resources)).await?;
+    let all = with_directory(call, move |it| site::clusters(it, &conditions, &config, &resources)).await?;
     warn_if_empty(call, "clusters", all.len());
     Ok(Answer::new(move |out| json::clusters(out, &all, &amounts)))
 }
@@ -65,7 +65,7 @@ pub(super) async fn everything(call: &mut RestCall) -> Result<Answer, Problem> {
     all.add(Key::WithAssociations, Vec::new());
     all.add(Key::WithCoordinators, Vec::new());
     let has_instances = call.version.number() <= 44;
-    with_directory(call, false, move |directory| {
+    with_directory(call, move |directory| {
         let clusters = site::clusters(directory, &all, &config, &resources);
         let [accounts, users, qos, wckeys, associations] =
             [lines::accounts, lists::user_lines, lines::qos, lines::wckeys, lines::associations]

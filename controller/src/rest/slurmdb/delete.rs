@@ -70,9 +70,9 @@ async fn matching(call: &RestCall) -> Result<Vec<Change>, Problem> {
     if names.all(String::is_empty) {
         return Err(invalid_query("Name an account, user, id, partition or parent_account", "#/"));
     }
-    with_directory(call, false, move |directory| delete_associations(directory, &conditions)).await?.map_err(
-        |account| invalid_query(format!("The account {account} has associations below it that do not match"), "#/"),
-    )
+    with_directory(call, move |directory| delete_associations(directory, &conditions)).await?.map_err(|account| {
+        invalid_query(format!("The account {account} has associations below it that do not match"), "#/")
+    })
 }
 
 /// Refuses a body, a parameter that does not act, and an empty value.

@@ -7,7 +7,7 @@ use muster_fields::Problem;
 use muster_fields::records::{JobFilter, RunFilter, RunQuery, RunState, past_ms};
 
 use super::filters::{NO_EFFECT, unsupported};
-use super::source::with_directory;
+use super::source::with_part;
 use crate::rest::call::{RestCall, invalid_query};
 use crate::rest::identities::{queried_gids, queried_uids};
 use crate::rest::operation::Parameter;
@@ -141,7 +141,7 @@ async fn qos_names(call: &RestCall) -> Result<Vec<String>, Problem> {
     if given.iter().all(|word| word.parse::<u32>().is_err()) {
         return Ok(given);
     }
-    with_directory(call, true, move |directory| given.iter().map(|word| directory.qos_name(word)).collect()).await
+    with_part(call, true, None, move |directory| given.iter().map(|word| directory.qos_name(word)).collect()).await
 }
 
 fn texts(call: &RestCall, key: &str) -> Vec<String> {

@@ -2,24 +2,27 @@
 
 use std::sync::Arc;
 
+use muster_fields::accounts::part::{self, PartOf};
 use muster_fields::accounts::{Conditions, Directory, Key, lines};
 use muster_fields::records::AccountingLine;
 use muster_fields::{Problem, json};
 
 use super::filters::{self, Effect, Filter};
-use super::source::{warn_if_empty, with_directory};
+use super::source::{warn_if_empty, with_directory, with_part};
 use super::usage::with_usage;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query};
 
 pub(super) async fn accounts(call: &mut RestCall) -> Result<Answer, Problem> {
-    let all = found(call, "accounts", &filters::ACCOUNTS, lines::accounts).await?;
+    let all = found(call, "accounts", &filters::ACCOUNTS, part::of_accounts, lines::accounts).await?;
     Ok(Answer::list(all.len(), move |out| json::accounts(out, &all)))
 }
 
 pub(super) async fn users(call: &mut RestCall) -> Result<Answer, Problem> {
-    let (all, cluster) =
-        (found(call, "users", &filters::USERS, listed_users).await?, call.controller.cluster().to_owned());
+    let (all, cluster) = (
+        found(call, "users", &filters::USERS, part::of_users, listed_users).await?,
+        call.controller.cluster().to_owned(),
+    );
     Ok(Answer::list(all.len(), move |out| json::users(out, &all, &cluster)))
 }
 
@@ -34,12 +37,12 @@ pub(super) async fn association(call: &mut RestCall) -> Result<Answer, Problem> 
 }
 
 pub(super) async fn qos(call: &mut RestCall) -> Result<Answer, Problem> {
-    let all = found(call, "qos", &filters::QOS, lines::qos).await?;
+    let all = found(call, "qos", &filters::QOS, part::of_qos, lines::qos).await?;
     Ok(Answer::list(all.len(), move |out| json::qos(out, &all)))
 }
 
 pub(super) async fn wckeys(call: &mut RestCall) -> Result<Answer, Problem> {
-    let all = found(call, "wckeys", &filters::WCKEYS, lines::wckeys).await?;
+    let all = found(call, "wckeys", &filters::WCKEYS, part::of_wckeys, lines::wckeys).await?;
     Ok(Answer::list(all.len(), move |out| json::wckeys(out, &all)))
 }
 
@@ -72,7 +75,8 @@ fn listed_users(directory: &Directory, conditions: &Conditions) -> Vec<Accountin
 
 /// As in Slurm, `user=` without a name means any user, and so leaves out the accounts themselves.
 async fn found_associations(call: &mut RestCall) -> Result<Vec<AccountingLine>, Problem> {
-    let mut all = found(call, "associations", &filters::ASSOCIATIONS, lines::associations).await?;
+    let mut all =
+        found(call, "associations", &filters::ASSOCIATIONS, part::of_associations, lines::associations).await?;
     if call.whole_parameters("user").eq([""]) {
         all.retain(|line| line.association.as_ref().is_some_and(|it| !it.row.user.is_empty()));
     }
@@ -83,14 +87,15 @@ async fn found(
     call: &mut RestCall,
     subject: &str,
     filters: &[Filter],
+    part_of: PartOf,
     lines: fn(&Directory, &Conditions) -> Vec<AccountingLine>,
 ) -> Result<Vec<AccountingLine>, Problem> {
     let conditions = filters::conditions(call, filters)?;
     filters::warn_of_flags(call, filters);
-    let with_deleted = conditions.has(Key::WithDeleted);
-    let mut all = with_directory(call, with_deleted, move |directory| lines(directory, &conditions)).await?;
+    let (with_deleted, part) = (conditions.has(Key::WithDeleted), part_of(&conditions));
+    let mut all = with_part(call, with_deleted, part, move |directory| lines(directory, &conditions)).await?;
     if with_deleted {
-        all = with_directory(call, false, |present| mark_deleted(all, present)).await?;
+        all = with_directory(call, |present| mark_deleted(all, present)).await?;
     }
     if let Some((name, ..)) = filters.iter().find(|(_, effect, _)| matches!(effect, Effect::Usage))
         && call.flag(name)?

@@ -3,17 +3,26 @@
 use muster_dialect::conf::Config;
 use muster_fields::Problem;
 use muster_fields::accounts::Directory;
-use muster_proto::wire::{ListAccounting, reply, request};
+use muster_proto::wire::{AccountingPart, ListAccounting, reply, request};
 
 use crate::rest::call::{RestCall, unexpected};
 
-/// Runs `work` on the accounts that the caller may see.
+/// Runs `work` on all accounts that the caller may see.
 pub(super) async fn with_directory<T: Send + 'static>(
     call: &RestCall,
-    with_deleted: bool,
     work: impl FnOnce(&Directory) -> T + Send + 'static,
 ) -> Result<T, Problem> {
-    let question = request::Body::ListAccounting(ListAccounting { with_deleted, with_use: false });
+    with_part(call, false, None, work).await
+}
+
+/// The same on at least this part of them.
+pub(super) async fn with_part<T: Send + 'static>(
+    call: &RestCall,
+    with_deleted: bool,
+    part: Option<AccountingPart>,
+    work: impl FnOnce(&Directory) -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let question = request::Body::ListAccounting(ListAccounting { with_deleted, with_use: false, part });
     let asked = call.ask(question, "Unable to query accounts").await?;
     let reply::Body::Accounting(list) = asked else { return Err(unexpected()) };
     call.in_background(move || work(&Directory::new(list))).await

@@ -55,10 +55,15 @@ impl Budgets {
 
     /// Charges for the rows of an answer. Returns how long the user is in debt: a watch waits that long.
     pub(super) fn charge_rows(&mut self, uid: u32, rows: usize, now: Instant) -> Duration {
-        let limits = self.limits;
-        let Some(tokens) = rows.checked_div(limits.rows_a_token).filter(|tokens| *tokens > 0) else {
+        self.charge(uid, rows.checked_div(self.limits.rows_a_token).unwrap_or(0), now)
+    }
+
+    /// Takes tokens, also those that are not there. Returns how long the user is in debt.
+    pub(super) fn charge(&mut self, uid: u32, tokens: usize, now: Instant) -> Duration {
+        if tokens == 0 {
             return Duration::ZERO;
-        };
+        }
+        let limits = self.limits;
         let full = full(&limits);
         let bucket = self.bucket(uid, now);
         // The debt is one bucket at most, so the longest wait is the time that two buckets take to fill.

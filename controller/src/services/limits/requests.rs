@@ -96,6 +96,11 @@ impl Limits {
         self.budgets().spend(uid, now)
     }
 
+    /// Charges for further requests that one request stands for.
+    pub(crate) fn charge_requests(&self, uid: u32, requests: usize, now: Instant) {
+        self.budgets().charge(uid, requests, now);
+    }
+
     /// Charges the rows of an answer. Returns how long `uid` is then in debt.
     pub(crate) fn charge_rows(&self, uid: u32, rows: usize, now: Instant) -> Duration {
         self.budgets().charge_rows(uid, rows, now)

@@ -75,6 +75,17 @@ impl Users for ClientIds {
         Box::pin(async move { or_known(self.name_service.by_name(&name).await, || self.find(|it| it.name == name)) })
     }
 
+    fn login_name(&self, uid: u32) -> BoxFuture<'_, Option<String>> {
+        Box::pin(async move {
+            match self.get(uid) {
+                Some(user) => Some(user.name),
+                None => {
+                    self.name_service.login_name(uid).await.or_else(|| Some(user_of((self.job_identity)(uid)?).name))
+                }
+            }
+        })
+    }
+
     fn has_group(&self, name: &str) -> BoxFuture<'_, Result<bool, UsersError>> {
         match self.find(|user| user.groups.iter().any(|group| group.name == name)) {
             Some(_) => Box::pin(async { Ok(true) }),

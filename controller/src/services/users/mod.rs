@@ -5,6 +5,7 @@
 
 mod client_ids;
 mod group_names;
+mod listed_names;
 mod lookups;
 mod name_service;
 mod table;
@@ -13,6 +14,7 @@ mod user;
 pub(crate) use client_ids::ClientIds;
 pub use group_names::GroupNames;
 pub(crate) use group_names::{GroupRules, groups_among};
+pub(crate) use listed_names::listed_names;
 pub use name_service::NameService;
 pub use table::UserTable;
 pub use user::{Group, User, Users, UsersError};

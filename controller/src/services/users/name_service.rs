@@ -18,6 +18,7 @@ use nix::unistd::{self, Uid};
 use tokio::time::{Instant, timeout};
 
 use super::group_names::GroupNames;
+use super::listed_names::NAMES_AT_ONCE_MAX;
 use super::lookups::{Answer, FRESH, LOOKUP, Lookups, Threads, too_slow};
 use super::user::{Group, User, Users, UsersError};
 
@@ -36,9 +37,12 @@ const UNUSED_UID: u32 = 0x7fff_fff0;
 #[derive(Debug)]
 pub struct NameService {
     users: Lookups<Key, User>,
+    /// For listings: without the groups.
+    logins: Lookups<u32, String>,
     gids: Lookups<String, u32>,
     names: Lookups<u32, String>,
     for_users: Threads,
+    for_listings: Threads,
     for_groups: Threads,
     for_other_groups: Threads,
     for_checks: Threads,
@@ -58,9 +62,11 @@ impl Default for NameService {
     fn default() -> Self {
         Self {
             users: Lookups::new(look_up),
+            logins: Lookups::new(|uid| Ok(unistd::User::from_uid(Uid::from_raw(*uid))?.map(|user| user.name))),
             gids: Lookups::new(|name| group_id(name)),
             names: Lookups::new(|gid| group_name(*gid)),
             for_users: Threads::new(LOOKUPS_AT_ONCE_MAX),
+            for_listings: Threads::new(NAMES_AT_ONCE_MAX),
             for_groups: Threads::new(LOOKUPS_AT_ONCE_MAX),
             for_other_groups: Threads::new(SIDE_LOOKUPS_AT_ONCE_MAX),
             for_checks: Threads::new(SIDE_LOOKUPS_AT_ONCE_MAX),
@@ -81,6 +87,16 @@ impl Users for NameService {
 
     fn by_name(&self, name: &str) -> BoxFuture<'_, Answer<User>> {
         Box::pin(self.user(Key::Name(name.to_owned())))
+    }
+
+    /// Users rarely get another name, so an older answer serves.
+    fn login_name(&self, uid: u32) -> BoxFuture<'_, Option<String>> {
+        Box::pin(async move {
+            match self.logins.last_answer(&uid).flatten() {
+                Some(name) => Some(name),
+                None => self.logins.find(&uid, &self.for_listings, |began| began + LOOKUP).await.ok()?,
+            }
+        })
     }
 
     fn has_group(&self, name: &str) -> BoxFuture<'_, Result<bool, UsersError>> {

@@ -73,6 +73,10 @@ pub trait Users: Send + Sync + 'static {
     fn by_uid(&self, uid: u32) -> BoxFuture<'_, Result<Option<User>, UsersError>>;
     /// The user of this login name; `None`: there is no such user.
     fn by_name(&self, name: &str) -> BoxFuture<'_, Result<Option<User>, UsersError>>;
+    /// The login name of this id, to be shown. `None`: there is no such user, or no answer.
+    fn login_name(&self, uid: u32) -> BoxFuture<'_, Option<String>> {
+        Box::pin(async move { Some(self.by_uid(uid).await.ok()??.name) })
+    }
     /// Whether there is a group of this name.
     fn has_group(&self, name: &str) -> BoxFuture<'_, Result<bool, UsersError>>;
     /// Which of the `wanted` groups the user is in. For a job also the name of its group, and other names that are cheap.

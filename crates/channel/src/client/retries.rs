@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use muster_dialect::errno::SLURM_UNEXPECTED_MSG_ERROR;
 use muster_proto::wire::{Age, Failure, Ping, Signed, reply, request};
 use tokio::time::error::Elapsed;
 use tokio::time::{Instant, timeout};
@@ -267,6 +268,11 @@ impl Client {
                 }
             };
             match outcome.or_redirect(|| !question.may_be_done() && self.is_hopeless(started))? {
+                // A controller of an older release does not know the request, but a newer one may have carried it out.
+                Outcome::Answer(reply::Body::Failure(failure), _)
+                    if failure.error == SLURM_UNEXPECTED_MSG_ERROR.code
+                        && question.encoded.has_fallback
+                        && question.may_be_done() => {}
                 Outcome::Answer(reply::Body::Failure(failure), _) => match &self.on_refused_credential {
                     Some(listener) if matches!(failure.error, CREDENTIAL_INVALID | CREDENTIAL_EXPIRED) => {
                         self.pause_for_credentials(listener, &failure.message).await;

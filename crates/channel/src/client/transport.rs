@@ -61,6 +61,8 @@ pub struct ClientOptions {
 pub(super) struct Encoded {
     pub(super) id: [u8; 16],
     pub(super) bytes: Vec<u8>,
+    /// The last release does not know it, and its sender then makes the same change with other requests.
+    pub(super) has_fallback: bool,
 }
 
 /// Cheap to clone. Clones share the open connection and the names of controllers.
@@ -91,7 +93,7 @@ impl Transport {
 
     /// Gives the request an id. `change` may set other fields.
     pub(super) fn encode(&self, body: request::Body, change: impl FnOnce(&mut Request)) -> Encoded {
-        let id = self.platform.random.id();
+        let (id, has_fallback) = (self.platform.random.id(), matches!(body, request::Body::ForEachJob(_)));
         let mut request = Request {
             request_id: id.to_vec().into(),
             release: env!("CARGO_PKG_VERSION").to_owned(),
@@ -101,7 +103,7 @@ impl Transport {
             ..Request::default()
         };
         change(&mut request);
-        Encoded { id, bytes: request.encode_to_vec() }
+        Encoded { id, bytes: request.encode_to_vec(), has_fallback }
     }
 
     /// The request with a fresh credential for the controller at `address`. munge refuses credentials that were used before.

@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use muster_channel::{CallError, Client, ClientOptions, NoAuth, Platform, serve};
-use muster_proto::wire::{Done, NotLeader, Ping, Submit, reply, request};
+use muster_dialect::errno::SLURM_UNEXPECTED_MSG_ERROR;
+use muster_proto::wire::{Done, Failure, ForEachJob, NotLeader, Ping, Submit, reply, request};
 use tokio::runtime::Runtime;
 use tonic::Status;
 
@@ -92,6 +93,22 @@ fn a_request_that_the_server_cannot_read_is_not_repeated() {
     let mut servers = Servers::new();
     let server = servers.open_in_turn(|_| vec![Err(Status::invalid_argument("garbage")), Ok(done())]);
     assert_eq!(servers.ping(vec![server]).expect_err("the server refuses").to_string(), "garbage");
+}
+
+#[test]
+fn a_controller_that_does_not_know_a_request_refuses_it_only_if_no_other_may_have_carried_it_out() {
+    let mut servers = Servers::new();
+    let unknown = reply::Body::Failure(Failure { error: SLURM_UNEXPECTED_MSG_ERROR.code, ..Failure::default() });
+    let old = servers.open(Ok(unknown));
+    let mut new = || servers.open_in_turn(|_| vec![Err(Status::internal("the answer is lost")), Ok(done())]);
+    let (first, second) = (new(), new());
+    let change = |controllers| {
+        let body = request::Body::ForEachJob(ForEachJob::default());
+        servers.runtime.block_on(servers.client(controllers).call(body))
+    };
+    assert!(matches!(change(vec![old.clone()]), Err(CallError::Refused(_))));
+    assert_eq!(change(vec![first, old.clone()]).expect("answered"), done());
+    assert!(matches!(servers.ping(vec![second, old]), Err(CallError::Refused(_))), "any other request is just bad");
 }
 
 #[test]

@@ -13,6 +13,7 @@ mod deletion;
 mod directory;
 mod filters;
 pub mod lines;
+pub mod part;
 pub mod select;
 mod selection;
 pub mod site;

@@ -63,10 +63,12 @@ impl LimitsPage<'_> {
     }
 
     fn user(&self, row: &UserRow) -> Option<Vec<String>> {
+        if !(self.shows_user)(&row.name) {
+            return None;
+        }
         let (name, account, level) = (self.named(&row.name), &row.default_account, admin_level(row.admin_level()));
         let key = if row.default_wckey.is_empty() { "(null)" } else { &row.default_wckey };
-        (self.shows_user)(&row.name)
-            .then(|| vec![format!("UserName={name} DefAccount={account} DefWckey={key} AdminLevel={level}")])
+        Some(vec![format!("UserName={name} DefAccount={account} DefWckey={key} AdminLevel={level}")])
     }
 
     fn named(&self, user: &str) -> String {

@@ -67,7 +67,8 @@ known! {
         ConfirmedAttempt FrozenAttempt LeaseTerms NodeFinding
         CallFenceAgents FenceResult MonotonicTime
         Knock Knocked QuietTime FewerGpus FilePart GpuCounts JobChange Mention ReadFilePart ReadProfile
-        AccountingList AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
+        ForEachJob JobResult JobResults
+        AccountingList AccountingPart AccountingPlan AssociationInfo JobWhy LimitUse ListAccounting WhyJob
         Advice KeySample KeyTest
         JobUse LiveUse MeasureJobs NodeMeasures AttemptGpus IdleGpu IdleGpuList ListIdleGpus
         AccountPlace ListPriorities ListShares PriorityFactor PriorityInfo PriorityList PriorityWeights ReportUsage

@@ -126,7 +126,7 @@ pub fn wanted(cluster: &Cluster, node: u32) -> Vec<NodeOrder> {
     for sluid in found.allocations.keys() {
         let Some(job) = cluster.jobs.get(*sluid).filter(|job| !job.is_external()) else { continue };
         let Some(attempt) = job.live_attempt() else { continue };
-        let Some(part) = attempt.nodes.iter().find(|part| part.node == node) else { continue };
+        let Some(part) = attempt.part_on(node) else { continue };
         // The node would refuse an order for another epoch. That part waits for proof.
         if part.epoch == found.row.epoch {
             orders_of(cluster, job, attempt, part, &mut list);

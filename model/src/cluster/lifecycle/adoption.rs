@@ -41,8 +41,7 @@ impl Cluster {
         for sluid in headless.map(|row| row.sluid).collect::<Vec<_>>() {
             self.end_work(sluid, Ending::of(EndCause::NodeFail));
         }
-        // The scheduler reads all jobs again.
-        self.forget_inventory();
+        self.recent.forget();
         self.events.push(Event::ScheduleAgain);
     }
 }

@@ -39,7 +39,7 @@ impl Cluster {
     fn raise_attempt_energy(&mut self, node: u32, used: &AttemptEnergy) -> Option<u64> {
         let (job, energy) = (self.jobs.get(used.sluid)?, used.energy?);
         let attempt = job.live_attempt().filter(|it| it.number == used.attempt)?;
-        let position = attempt.nodes.iter().position(|part| part.node == node && !node_is_over(part))?;
+        let position = attempt.position_of(node).filter(|at| !node_is_over(&attempt.nodes[*at]))?;
         let known = attempt.nodes[position].energy.unwrap_or_default();
         let joules = energy.joules.saturating_sub(known.joules);
         let newest = if joules == 0 { known } else { energy };

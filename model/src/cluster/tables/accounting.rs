@@ -1,12 +1,11 @@
 //! Stores accounts, users, associations, QOS and licenses of servers. In memory they are shared with the scheduler.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muster_proto::durable::{AccountRow, AdminLevel, AssociationRow, QosRow, ResourceRow, UsageRow, UserRow};
 use prost::Message;
 
-use crate::accounting::{Accounting, Group, NORMAL_QOS, ROOT, Usage};
+use crate::accounting::{Accounting, Group, NORMAL_QOS, ROOT, RowMap, Usage};
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::changes::{Row, Table};
 use crate::cluster::tables::cluster::Cluster;
@@ -18,6 +17,14 @@ impl Cluster {
         let before = std::mem::replace(&mut self.accounting, Arc::new(after));
         self.account_priorities.take();
         let after = &self.accounting;
+        if after
+            .associations
+            .changes(&before.associations)
+            .iter()
+            .any(|row| row.alters(|it| (it.place(), it.row.shares)))
+        {
+            self.fair_shares.take();
+        }
         if self.loads.are_grouped_anew(&before, after) {
             self.loads.regroup(after);
         }
@@ -150,13 +157,6 @@ fn usage_group(key: &[u8]) -> Option<Group> {
 }
 
 /// Notes the rows that are not shared by both versions.
-fn touch<K: RowKey, R>(
-    table: Table,
-    before: &BTreeMap<K, Arc<R>>,
-    after: &BTreeMap<K, Arc<R>>,
-    changed: &mut ChangedRows,
-) {
-    let is_new = |(key, row): &(&K, &Arc<R>)| before.get(key).is_none_or(|known| !Arc::ptr_eq(known, row));
-    after.iter().filter(is_new).for_each(|(key, _)| changed.touch(table, key.bytes()));
-    before.keys().filter(|key| !after.contains_key(key)).for_each(|key| changed.touch(table, key.bytes()));
+fn touch<K: RowKey + Clone, R>(table: Table, before: &RowMap<K, R>, after: &RowMap<K, R>, changed: &mut ChangedRows) {
+    after.changes(before).iter().for_each(|row| changed.touch(table, row.key.bytes()));
 }

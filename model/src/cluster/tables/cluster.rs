@@ -9,7 +9,7 @@ use muster_proto::durable::{
     ReplicaRow, TriggerRow, Trust, WorkRow,
 };
 
-use crate::accounting::{AccountPriorities, Accounting, AgeQueue, Loads, Periods, Usages, fair_shares};
+use crate::accounting::{AccountPriorities, Accounting, AgeQueue, FairShares, Loads, Periods, Usages, fair_shares};
 use crate::cluster::level::FEATURE_LEVEL_MAX;
 use crate::cluster::tables::blobs::BlobTable;
 use crate::cluster::tables::calls::CallTable;
@@ -117,6 +117,8 @@ pub struct Cluster {
     pub(super) watts: OnceLock<WattsInUse>,
     /// Derived on first use.
     pub(super) account_priorities: OnceLock<Arc<AccountPriorities>>,
+    /// Derived on first use, and kept until the tree, a share, the counted usage or the configuration changes.
+    pub(super) fair_shares: OnceLock<Arc<FairShares>>,
 }
 
 impl Cluster {
@@ -191,11 +193,15 @@ impl Cluster {
 
     pub(crate) fn account_priorities(&self) -> &Arc<AccountPriorities> {
         self.account_priorities.get_or_init(|| {
-            let formula = self.priority_rules().map(|rules| rules.formula).unwrap_or_default();
-            let shares = fair_shares(&self.accounting, &self.usages.counted(), formula);
+            let shares = self.fair_shares.get_or_init(|| Arc::new(self.fair_shares_anew())).clone();
             let priorities = AccountPriorities::new(self.accounting.clone(), shares);
             Arc::new(AccountPriorities { peaks: self.usages.peaks(), ..priorities })
         })
+    }
+
+    pub(super) fn fair_shares_anew(&self) -> FairShares {
+        let formula = self.priority_rules().map(|rules| rules.formula).unwrap_or_default();
+        fair_shares(&self.accounting, &self.usages.counted(), formula)
     }
 
     /// `None`: `priority/basic`.
@@ -205,6 +211,7 @@ impl Cluster {
 
     /// Called when fair share has to be computed again.
     pub(crate) fn forget_priorities(&mut self) {
+        self.fair_shares.take();
         self.account_priorities.take();
     }
 

@@ -33,6 +33,9 @@ impl Cluster {
         if self.watts.get().is_some_and(|watts| *watts != self.watts_anew()) {
             found.push("watts in use".to_owned());
         }
+        if self.fair_shares.get().is_some_and(|shares| **shares != self.fair_shares_anew()) {
+            found.push("fair share".to_owned());
+        }
         self.compare_nodes(&mut found);
         found
     }

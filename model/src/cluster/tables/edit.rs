@@ -9,7 +9,7 @@ use muster_proto::durable::{Attempt, AttemptNode, JobRow, JobSpec, NodeRow, Susp
 use crate::cluster::tables::changes::{Event, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::dependents::Standing;
-use crate::cluster::tables::job::{Job, allocations, kept, node_is_over};
+use crate::cluster::tables::job::{Job, kept, node_is_over};
 use crate::cluster::tables::job_index::IndexKeys;
 use crate::cluster::tables::node::Node;
 use crate::cluster::tables::recent::Changed;
@@ -62,7 +62,7 @@ impl Cluster {
     pub(crate) fn edit_attempt_node(&mut self, sluid: u64, index: u32, change: impl Fn(&mut AttemptNode)) {
         let Some(shared) = self.jobs.rows.get_mut(&sluid) else { return };
         let Some(attempt) = shared.newest_attempt() else { return };
-        let Some(at) = attempt.nodes.iter().position(|node| node.node == index) else { return };
+        let Some(at) = attempt.position_of(index) else { return };
         if !attempt.nodes.iter().any(|node| node.node != index && !node_is_over(node)) {
             return self.edit_job(sluid, |row| {
                 row.attempts.last_mut().and_then(|attempt| attempt.nodes.get_mut(at)).into_iter().for_each(change);
@@ -185,8 +185,8 @@ impl Cluster {
         self.recount_watts(sluid, index);
         let attempt = self.jobs.get(sluid).and_then(|job| job.live_attempt());
         let allocation = attempt.and_then(|attempt| {
-            let taken = allocations(attempt).find(|(node, _)| node.node == index && !node_is_over(node));
-            taken.map(|(_, allocation)| kept(attempt, allocation))
+            let at = attempt.position_of(index).filter(|at| !node_is_over(&attempt.nodes[*at]))?;
+            Some(kept(attempt, attempt.allocation.iter().flat_map(|it| &it.nodes).chain(&attempt.returned).nth(at)?))
         });
         match attempt.filter(|_| allocation.is_some()).and_then(|it| it.allocation.as_ref()?.exclusive_topology.clone())
         {

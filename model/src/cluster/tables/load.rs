@@ -185,6 +185,7 @@ impl Cluster {
             let (table, key) = (Table::Config, version.bytes());
             let in_force = in_force.map_err(|errors| RowError { table, key, why: errors.join("; ") })?;
             self.in_force = Some(Arc::new(in_force));
+            self.forget_priorities();
             self.give_nodes_their_lines();
             self.rebuild_partitions();
         }

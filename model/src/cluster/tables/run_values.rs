@@ -60,7 +60,7 @@ pub fn request_values(job: &Job, inventory: &Inventory) -> RequestValues {
         values.set_select_unit(select_unit(select.unit));
         values.selects_memory = select.memory;
     } else if request.ntasks > 1 {
-        values.nodes_for_tasks = expected_nodes(request, partition, inventory);
+        values.nodes_for_tasks = expected_nodes(request, partition);
     }
     values
 }

@@ -65,6 +65,7 @@ mod restore_holds;
 mod restored_rights;
 mod run_values;
 mod silent_runs;
+mod site_changes;
 mod slurm_habits;
 mod slurm_move;
 mod step_nodes;

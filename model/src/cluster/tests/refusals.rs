@@ -22,7 +22,8 @@ fn cycle(scene: &mut Scene, standing: &mut Standing, meanwhile: impl Fn(&mut Sce
     }
     standing.leave_out_refused();
     let wanted = standing.plan(&Limits::default());
-    if wanted == (CommitPlan { considered: wanted.considered, ..CommitPlan::default() }) {
+    let CommitPlan { considered, site_changes, .. } = wanted;
+    if wanted == (CommitPlan { considered, site_changes, ..CommitPlan::default() }) {
         return false;
     }
     meanwhile(scene);

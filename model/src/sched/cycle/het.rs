@@ -145,7 +145,7 @@ impl Cycle<'_> {
     fn find_now<'a>(&mut self, choice: Choice<'a>) -> Option<((Choice<'a>, Allocation), Vec<u32>)> {
         let Choice { prepared, place, partition } = &choice;
         let narrowed = self.accounts.narrowed(prepared, partition, self.now_ms);
-        let open = &self.known.nodes_of(self.pool, &place.scope, partition).open;
+        let open = self.known.open_nodes(self.pool, &place.scope, partition);
         let job = (narrowed.as_ref().unwrap_or(prepared), *partition);
         let Found::Nodes(allocation) = self.pool.find_accepted(job, &place.demand, open, self.now_ms) else {
             return None;
@@ -193,7 +193,7 @@ impl Cycle<'_> {
         }
         for it in choices.iter().flatten() {
             if reason.reason == Reason::Resources && may_plan {
-                let open = &self.known.nodes_of(self.pool, &it.place.scope, it.partition).open;
+                let open = self.known.open_nodes(self.pool, &it.place.scope, it.partition);
                 reason = self.pool.power_reason(turn.sluid, &it.prepared, &it.place.demand, open).unwrap_or(reason);
             }
         }
@@ -231,15 +231,13 @@ impl Cycle<'_> {
         let is_never = choices.iter().all(|it| self.known.het_work < PLANNING_WORK_MAX && self.plan_of(it).is_none());
         let choice = choices.first().filter(|_| is_never)?;
         let place = Place { number: turn.place.number, ..choice.place.clone() };
-        let usable = &self.known.nodes_of(self.pool, &place.scope, choice.partition).usable;
-        Some(self.never.add(self.pool, Turn { place: &place, ..turn }, &choice.prepared, choice.partition, usable))
+        Some(self.never.add(self.pool, Turn { place: &place, ..turn }, &choice.prepared, choice.partition))
     }
 
     fn plan_of(&mut self, choice: &Choice) -> Option<ClassPlan> {
         self.known.het_work += self.pool.nodes.len();
-        let usable = &self.known.nodes_of(self.pool, &choice.place.scope, choice.partition).usable;
         let mut plan = ClassPlan::new(Arc::new(choice.prepared.clone()));
-        plan.update(self.pool, choice.partition, usable).then_some(plan)
+        plan.update(self.pool, choice.partition).then_some(plan)
     }
 
     /// Plans each component from the latest start of all on, until they agree or no work is left.

@@ -45,9 +45,8 @@ impl Cycle<'_> {
         if matches!(self.is_within_limits(turn, partition), Ok(()) | Err(Denial::Limit(Reason::InvalidQos))) {
             return;
         }
-        let usable = &self.known.nodes_of(self.pool, &prepared.scope, partition).usable;
         let plan = self.plans.entry(key).or_insert_with(|| ClassPlan::new(prepared.clone()));
-        if !plan.update(self.pool, partition, usable) {
+        if !plan.update(self.pool, partition) {
             return;
         }
         self.known.planned.insert(turn.sluid);

@@ -224,7 +224,7 @@ impl<'s> Cycle<'s> {
         partition: &InventoryPartition,
         demand: &Demand,
     ) -> Option<Room<'s>> {
-        let open = &self.known.nodes_of(self.pool, &prepared.scope, partition).open;
+        let open = self.known.open_nodes(self.pool, &prepared.scope, partition);
         let found = self.pool.find_accepted((prepared, partition), demand, open, self.now_ms);
         let Found::Nodes(allocation) = found else { return None };
         self.pool.has_licenses(prepared).then_some(Room { allocation, victims: Vec::new() })
@@ -307,8 +307,7 @@ impl<'s> Cycle<'s> {
         if !self.pool.has_licenses(prepared) {
             return other(PendingReason::of(Reason::Licenses));
         }
-        let usable = &self.known.nodes_of(self.pool, &prepared.scope, partition).usable;
-        if Shape::of(self.pool, prepared, &partition.positions, usable).is_none() {
+        if Shape::of(self.pool, prepared, &partition.positions).is_none() {
             return other(why_never(self.pool, prepared, partition));
         }
         match reserved_reason(self.pool, prepared, partition, self.now_ms) {
@@ -342,10 +341,12 @@ impl<'s> Cycle<'s> {
         prepared: &Prepared,
         partition: &InventoryPartition,
     ) -> Option<Opening> {
-        let usable = &self.known.nodes_of(self.pool, &prepared.scope, partition).usable;
         let mut plan = ClassPlan::new(Arc::new(prepared.clone()));
-        self.pool.during(&mut trial, |pool| {
-            if plan.update(pool, partition, usable) { plan.earliest(pool, pool.now) } else { None }
-        })
+        self.pool.during(
+            &mut trial,
+            |pool| {
+                if plan.update(pool, partition) { plan.earliest(pool, pool.now) } else { None }
+            },
+        )
     }
 }

@@ -24,7 +24,7 @@ impl Cycle<'_> {
         partition: &InventoryPartition,
     ) -> Option<Allocation> {
         let longest = limited_to(prepared, partition, time_range(prepared)?.1);
-        let open = &self.known.nodes_of(self.pool, &prepared.scope, partition).open;
+        let open = self.known.open_nodes(self.pool, &prepared.scope, partition);
         let Found::Nodes(allocation) = self.pool.find(&longest, &turn.place.demand, open) else { return None };
         Some(allocation)
     }

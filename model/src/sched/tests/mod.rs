@@ -11,3 +11,4 @@ mod properties;
 mod reasons;
 mod remedies;
 mod reservations;
+mod unequal_nodes;

@@ -111,7 +111,7 @@ proptest! {
             for turn in standing.queue.turns(job.class, job.rank) {
                 let partition = &world.inventory.partitions[&turn.place.scope.partition];
                 let prepared = Prepared::new(&standing.pool, &turn.queue.class, &turn.place.scope, partition).unwrap();
-                let open = standing.pool.nodes_of(partition).open;
+                let open = standing.pool.open_nodes(partition);
                 let found = standing.pool.find(&prepared, &turn.place.demand, &open);
                 prop_assert!(!matches!(found, Found::Nodes(_)), "job {} could start: {:?}", turn.sluid, found);
             }

@@ -15,6 +15,8 @@ use crate::bench::accounts;
 const USERS: u32 = 500;
 /// Running jobs on each busy node.
 const JOBS_ON_NODE: u32 = 4;
+/// Node types that have the feature of one rack.
+const RACK_TYPES: u32 = 40;
 /// Nodes in a base block.
 const BLOCK_NODES: u32 = 16;
 const PREEMPT: &str =
@@ -69,7 +71,9 @@ impl Sched {
         // One range has at most 65,536 names.
         let ranges = (0..count).step_by(50_000).map(|first| format!("{first}-{}", count.min(first + 50_000) - 1));
         let ranges = ranges.collect::<Vec<_>>().join(",");
-        format!("NodeName=t{node_type}n[{ranges}] CoresPerSocket={cores} RealMemory={} {gres}\n", gib * 1_024)
+        // As on nodes that report their own memory, so that no two types are equal.
+        let (mib, rack) = (gib * 1_024 + node_type, node_type / RACK_TYPES);
+        format!("NodeName=t{node_type}n[{ranges}] CoresPerSocket={cores} RealMemory={mib} Features=rack{rack} {gres}\n")
     }
 
     /// Starts jobs on the busy nodes, and returns their sluids.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use muster_fields::accounts::texts::account::added_text;
 use muster_fields::accounts::texts::{association, lines};
-use muster_fields::accounts::{Directory, Key, select, user_filters};
+use muster_fields::accounts::{Directory, Key, part, select, user_filters};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{
@@ -64,7 +64,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     let of_account = change.description.is_some() || change.organization.is_some();
     let of_associations = change.settings.is_some() || change.parent.is_some() || change.reset_usage;
     let nothing = association::nothing_modified("account", of_account, of_associations);
-    let directory = session.directory()?;
+    let directory = session.directory_for(&selection, part::of_accounts)?;
     let selected = select::accounts_to_change(&directory, &selection);
     let names_users = selection.of(Key::Users).iter().any(|name| !name.is_empty());
     let mut changes = Vec::new();
@@ -103,7 +103,7 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
     if selection.keys().all(|key| matches!(key, Key::Clusters | Key::WithAssociations)) {
         return Err(Stop::no_conditions());
     }
-    let directory = session.directory()?;
+    let directory = session.directory_for(&selection, part::of_accounts)?;
     let selected = select::accounts_to_change(&directory, &selection);
     if selected.names.is_empty() {
         return Err(Stop::told(" Nothing deleted"));

@@ -5,6 +5,7 @@ use muster_fields::accounts::{Key, ROOT};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AssociationFilter, ModifyAccounts};
+use muster_proto::wire::AccountingPart;
 
 use super::super::parse;
 use super::super::parse::cluster::CONDITIONS;
@@ -52,7 +53,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     let settings = parse::cluster::modify(&statement.settings)?;
     let conditions = read_selection(&statement.conditions, CONDITIONS, &[Key::Names], &[])?;
     // Its answer says whether there are other clusters, which has to be known before anything is printed.
-    session.directory()?;
+    session.directory_with(AccountingPart::default())?;
     if !session.show(&format!(" Setting\n  Default Limits:\n{}", settings::shown(&settings, None))) {
         return Err(Stop::quiet(1));
     }

@@ -2,7 +2,7 @@
 
 use muster_fields::accounts::texts::qos::shown;
 use muster_fields::accounts::texts::{NOTHING_MODIFIED, lines};
-use muster_fields::accounts::{Selection, definitions, select};
+use muster_fields::accounts::{Selection, definitions, part, select};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AddQos, ModifyQos, QosNames, QosRow, QosSettings};
@@ -85,7 +85,7 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
 
 /// The QOS that match. `none` is printed if there is none, because the cluster takes an empty list for all.
 fn named(session: &Session, selection: &Selection, none: &str) -> Result<Vec<String>, Stop> {
-    let matching = select::qos(&session.directory()?, selection);
+    let matching = select::qos(&session.directory_for(selection, part::of_qos)?, selection);
     if matching.is_empty() {
         return Err(Stop::told(none));
     }

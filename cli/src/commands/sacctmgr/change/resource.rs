@@ -6,6 +6,7 @@ use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::change_resources::How;
 use muster_proto::durable::{ChangeResources, ResourceRow};
+use muster_proto::wire::AccountingPart;
 
 use super::super::parse::conditions::read_selection;
 use super::super::parse::resource::{CONDITIONS, set};
@@ -39,7 +40,7 @@ pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Sto
         _ => return Err(Stop::error(" A resource has one server. Add it once for each.")),
     };
     change.licenses = named.of(Key::Names).iter().map(|name| format!("{name}@{server}")).collect();
-    let known = session.directory()?.resources;
+    let known = session.directory_with(AccountingPart::default())?.resources;
     let is_new = |name: &&String| !known.iter().any(|row| row.name == **name && row.server == server);
     if let Some(new) = named.of(Key::Names).iter().find(is_new).filter(|_| change.count.is_none()) {
         return Err(Stop::error(format!(" Need to designate a resource count to initially add '{new}'.")));
@@ -94,7 +95,7 @@ fn carry_out(
     nothing: &str,
 ) -> Result<(), Stop> {
     let cluster = session.cluster();
-    let directory = session.directory()?;
+    let directory = session.directory_with(AccountingPart::default())?;
     let mut rows = directory.resources.clone();
     rows.retain(|row| select::takes_resource(&directory, row, conditions));
     if rows.is_empty() {

@@ -2,10 +2,11 @@
 
 use muster_fields::accounts::texts::user::added_text;
 use muster_fields::accounts::texts::{association, lines};
-use muster_fields::accounts::{Directory, Key, ROOT, select, user_filters};
+use muster_fields::accounts::{Directory, Key, ROOT, part, select, user_filters};
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
 use muster_proto::durable::{AddUsers, AssociationFilter, ModifyUsers, WorkloadKeys};
+use muster_proto::wire::AccountingPart;
 
 use super::super::parse;
 use super::super::parse::conditions::read_selection;
@@ -25,7 +26,8 @@ const ADDING_DENIED: &str = " error: Problem adding user associations: Access/pe
 
 pub(in super::super) fn add(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let mut change = parse::user::add(words, session.cluster())?;
-    let directory = session.directory()?;
+    let (users, accounts) = (change.names.clone(), change.accounts.clone());
+    let directory = session.directory_with(AccountingPart { users, accounts, with_members: false })?;
     let is_new = change.names.iter().any(|name| !directory.users.contains_key(name));
     if is_new && change.accounts.is_empty() && change.wckeys.is_empty() {
         return Err(Stop::error(" Need name of account to add user to."));
@@ -93,7 +95,7 @@ pub(in super::super) fn modify(session: &Session, statement: &Statement) -> Resu
     if of_user && !statement.conditions.is_empty() && !selection.names_any(&OF_USERS) {
         return Err(Stop::error(" There was a problem with your 'where' options."));
     }
-    let directory = session.directory()?;
+    let directory = session.directory_for(&selection, part::of_users)?;
     let selected = select::users_to_change(&directory, &selection);
     let mut changes = Vec::new();
     if of_associations {
@@ -123,7 +125,7 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
     if !selection.names_any(&OF_USERS) && !selection.names_any(&[Key::Accounts, Key::Partitions, Key::Wckeys]) {
         return Err(Stop::no_conditions());
     }
-    let directory = session.directory()?;
+    let directory = session.directory_for(&selection, part::of_users)?;
     let selected = select::users_to_change(&directory, &selection);
     if selected.names.is_empty() {
         return Err(Stop::told(" Nothing deleted"));

@@ -1,6 +1,6 @@
 //! `list accounts`.
 
-use muster_fields::accounts::{Key, lines};
+use muster_fields::accounts::{Key, lines, part};
 use muster_fields::json;
 
 use super::super::parse::account::CONDITIONS;
@@ -20,7 +20,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         conditions.add(Key::WithAssociations, Vec::new());
     }
     confirm_conditions(session, &conditions, &[Key::Clusters, Key::Parents, Key::Users, Key::Partitions, Key::Qos])?;
-    let lines = super::gathered::by_name(session, &conditions, lines::accounts)?;
+    let lines = super::gathered::by_name(session, &conditions, part::of_accounts, lines::accounts)?;
     if let Some(notation) = session.notation {
         return session.print_data(notation, |out| json::accounts(out, &lines));
     }

@@ -1,6 +1,6 @@
 //! `list associations`.
 
-use muster_fields::accounts::{Key, lines};
+use muster_fields::accounts::{Key, lines, part};
 use muster_fields::json;
 
 use super::super::clusters::Usual;
@@ -31,7 +31,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         return Err(Stop::error(format!("sacctmgr: error: Invalid value for AssocId ({id})")));
     }
     let lines = session.gather(conditions.of(Key::Clusters), Usual::All, |one| {
-        Ok(lines::associations(&one.directory_for(&conditions)?, &conditions))
+        Ok(lines::associations(&one.directory_for(&conditions, part::of_associations)?, &conditions))
     })?;
     let format = if conditions.has(Key::WithoutLimits) { FORMAT_WITHOUT_LIMITS } else { FORMAT };
     if let Some(notation) = session.notation {

@@ -6,6 +6,7 @@ use muster_dialect::time;
 use muster_dialect::tres::sorted_by_name;
 use muster_fields::accounts::{Conditions, Key};
 use muster_proto::durable::{ClusterEvent, NodeEvent, RecordRow, Series, record_row::About};
+use muster_proto::wire::AccountingPart;
 
 use super::super::clusters::Usual;
 use super::super::parse::conditions::{Known, read_conditions, uids};
@@ -46,7 +47,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     };
     if usual == Usual::All {
         // Its answer says whether there are other clusters.
-        session.directory()?;
+        session.directory_with(AccountingPart::default())?;
     }
     let lines = session.gather(names, usual, |one| {
         let found = fetch(one, &conditions, &series, from_ms)?;

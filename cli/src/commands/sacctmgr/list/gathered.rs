@@ -1,5 +1,6 @@
 //! The accounts or the users of several clusters in one list.
 
+use muster_fields::accounts::part::PartOf;
 use muster_fields::accounts::{Conditions, Directory, Key};
 use muster_fields::records::AccountingLine;
 
@@ -12,10 +13,11 @@ use super::super::stop::Stop;
 pub(super) fn by_name(
     session: &Session,
     conditions: &Conditions,
+    part_of: PartOf,
     lines_of: fn(&Directory, &Conditions) -> Vec<AccountingLine>,
 ) -> Result<Vec<AccountingLine>, Stop> {
     let mut all = session.gather(conditions.of(Key::Clusters), Usual::All, |one| {
-        let lines = lines_of(&one.directory_for(conditions)?, conditions);
+        let lines = lines_of(&one.directory_for(conditions, part_of)?, conditions);
         Ok(lines.into_iter().map(|line| (one.site.is_other(), line)).collect())
     })?;
     all.sort_by(|(_, a), (_, b)| name(a).cmp(name(b)));

@@ -1,6 +1,6 @@
 //! `list qos`.
 
-use muster_fields::accounts::{Key, lines};
+use muster_fields::accounts::{Key, lines, part};
 use muster_fields::json;
 
 use super::super::parse::conditions::read_conditions;
@@ -16,7 +16,7 @@ const FORMAT: &str = "name,priority,gracetime,preempt,preemptexempttime,preemptm
 
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
-    let lines = lines::qos(&session.directory_for(&conditions)?, &conditions);
+    let lines = lines::qos(&session.directory_for(&conditions, part::of_qos)?, &conditions);
     if let Some(notation) = session.notation {
         return session.print_data(notation, |out| json::qos(out, &lines));
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use muster_fields::accounts::{Key, select};
 use muster_fields::records::AccountingLine;
 use muster_proto::durable::ResourceRow;
+use muster_proto::wire::AccountingPart;
 
 use super::super::clusters::Usual;
 use super::super::parse::conditions::read_conditions;
@@ -21,7 +22,8 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, CONDITIONS, Key::Names)?;
     let with_clusters = conditions.has(Key::WithClusters) || conditions.has(Key::Clusters);
     // `Allocated` is the sum of all clusters.
-    let directories = session.gather(&[], Usual::All, |one| Ok(vec![one.directory()?]))?;
+    let directories =
+        session.gather(&[], Usual::All, |one| Ok(vec![one.directory_with(AccountingPart::default())?]))?;
     let mut all = Vec::new();
     for directory in &directories {
         let mut rows = directory.resources.clone();

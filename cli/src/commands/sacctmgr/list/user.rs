@@ -1,6 +1,6 @@
 //! `list users`.
 
-use muster_fields::accounts::{Key, lines};
+use muster_fields::accounts::{Key, lines, part};
 use muster_fields::json;
 
 use super::super::parse::conditions::read_conditions;
@@ -19,7 +19,7 @@ pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
         conditions.add(Key::WithAssociations, Vec::new());
     }
     confirm_conditions(session, &conditions, &[Key::Accounts, Key::Partitions, Key::Qos])?;
-    let lines = super::gathered::by_name(session, &conditions, lines::users)?;
+    let lines = super::gathered::by_name(session, &conditions, part::of_users, lines::users)?;
     if let Some(notation) = session.notation {
         return session.print_data(notation, |out| json::users(out, &lines, session.cluster()));
     }

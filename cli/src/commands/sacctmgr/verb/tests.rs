@@ -3,7 +3,8 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use muster_fields::accounts::{Key, lines};
+use muster_fields::accounts::{Conditions, Directory, Key, lines, part};
+use muster_fields::records::AccountingLine;
 use muster_proto::durable::{AssociationRow, ConfigFile, ConfigFiles};
 use muster_proto::wire::AccountingList;
 use muster_simulate::VirtualCluster;
@@ -97,7 +98,7 @@ fn words(line: &str) -> Vec<Word> {
 }
 
 fn state(session: &Session) -> AccountingList {
-    session.rehearsal.as_ref().unwrap().borrow().state().accounting.list(String::new())
+    session.rehearsal.as_ref().unwrap().borrow().state().accounting.list(String::new(), None)
 }
 
 fn rows(session: &Session) -> Vec<AssociationRow> {
@@ -200,4 +201,56 @@ fn a_change_of_users_selects_the_associations_that_their_list_shows() {
         assert_eq!((result.is_ok(), rows(&session)), (!listed.is_empty(), expected), "{pair}");
     }
     println!("{} cases", pairs.len());
+}
+
+/// Each name alone, with each flag, and with each other condition.
+fn conditions_with(key: Key, names: &[&str]) -> Vec<Conditions> {
+    let flags = FLAGS.iter().map(|(key, ..)| (*key, Vec::new()));
+    let others =
+        [Key::Accounts, Key::Users, Key::Clusters, Key::Partitions, Key::Parents, Key::DefaultAccounts, Key::Qos];
+    let others = others.into_iter().map(|key| (key, vec![matching(key, "").to_owned()]));
+    let further: Vec<_> = flags.chain(others).filter(|(other, _)| ![key, Key::WithDeleted].contains(other)).collect();
+    let mut all = Vec::new();
+    for list in names {
+        let mut named = Conditions::default();
+        named.add(key, list.split(',').map(str::to_owned).collect());
+        for with_associations in [false, true] {
+            if with_associations {
+                named.add(Key::WithAssociations, Vec::new());
+            }
+            all.push(named.clone());
+            for (other, values) in &further {
+                let mut conditions = named.clone();
+                conditions.add(*other, values.clone());
+                all.push(conditions);
+            }
+        }
+    }
+    all
+}
+
+#[test]
+fn the_part_of_the_accounts_that_a_listing_asks_for_gives_the_same_lines_as_all_of_them() {
+    type Lines = fn(&Directory, &Conditions) -> Vec<AccountingLine>;
+    const USERS: &[&str] = &["amy", "bob", "root", "amy,bob", "nosuch"];
+    const ACCOUNTS: &[&str] = &["lab", "science", "root", "other,lab", "nosuch"];
+    let listings: [(Key, &[&str], part::PartOf, Lines); 6] = [
+        (Key::Names, USERS, part::of_users, lines::users),
+        (Key::Names, ACCOUNTS, part::of_accounts, lines::accounts),
+        (Key::Users, USERS, part::of_associations, lines::associations),
+        (Key::Accounts, ACCOUNTS, part::of_associations, lines::associations),
+        (Key::Users, USERS, part::of_wckeys, lines::wckeys),
+        (Key::Names, &["spare", "normal,high"], part::of_qos, lines::qos),
+    ];
+    let session = new_session();
+    let all = session.directory().unwrap();
+    for (key, names, part_of, lines_of) in listings {
+        for conditions in conditions_with(key, names) {
+            let part = session.directory_for(&conditions, part_of).unwrap();
+            let lines = |directory| format!("{:?}", lines_of(directory, &conditions));
+            assert_eq!(lines(&part), lines(&all), "{conditions:?}");
+        }
+    }
+    let of_amy = session.directory_for(&conditions_with(Key::Names, &["amy"])[0], part::of_users).unwrap();
+    assert!(!of_amy.users.contains_key("bob"));
 }

@@ -1,5 +1,8 @@
 //! `scontrol show assoc_mgr [users=] [accounts=] [qos=] [flags=]`: each limit with what is in use of it.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
 use muster_fields::text::{LimitsPage, Section};
 use muster_proto::wire::{ListAccounting, ListShares, reply, request};
 
@@ -58,11 +61,12 @@ impl Query {
         let is_shown = |account: &String, user: &String| {
             has(&self.accounts, account) && (user.is_empty() || has(&self.users, user))
         };
+        let uids: RefCell<BTreeMap<String, Option<u32>>> = RefCell::default();
         let page = LimitsPage {
             list: &list,
             shares: &shares,
             tres: &reach.tracked_tres,
-            uid_of: &|name| user_id(name).ok(),
+            uid_of: &|name| *uids.borrow_mut().entry(name.to_owned()).or_insert_with(|| user_id(name).ok()),
             shows_user: &|name| has(&self.users, name),
             shows_association: &is_shown,
             form: &control.form,

@@ -5,10 +5,11 @@ use muster_dialect::{abbreviation, jobid};
 use muster_fields::records::Job;
 use muster_fields::request::{Input, by_key, target};
 use muster_proto::durable::{JobField, JobTarget, UpdateJob};
-use muster_proto::wire::{ListJobs, request};
+use muster_proto::wire::ListJobs;
+use muster_proto::wire::for_each_job::Change;
 
-use super::super::Control;
 use super::super::jobs::{ids_by_name, job_ids};
+use super::super::{Control, change};
 use super::resize::write_scripts;
 use super::{INVALID_LIMIT, Pair, check_selector, unsupported};
 use crate::connect::{Reach, block_on, now_ms, user_id, zone};
@@ -59,8 +60,19 @@ pub(super) fn run(control: &Control, pairs: &[Pair]) -> u8 {
         block_on(send(control, &reach, update, end_ms, owner))
             .map_or_else(|why| control.fail(&format!("{why} for job {}", id.job)), |()| 0)
     };
-    selected(&reach, &selection, owner)
-        .map_or_else(|why| control.fail(&why), |ids| ids.iter().map(one).max().unwrap_or(0))
+    let needs_record = |field| field == JobField::ArrayThrottle || may_shrink(field);
+    let is_plain = refusal.is_none() && owner.is_none() && end_ms.is_none() && !update.fields().any(needs_record);
+    match selected(&reach, &selection, owner) {
+        Ok(ids) if is_plain => control.change_each(&reach, &ids, &Change::Update(update), |id, refusal| {
+            control.fail(&format!("{} for job {}", refusal.text, id.job))
+        }),
+        Ok(ids) => ids.iter().map(one).max().unwrap_or(0),
+        Err(why) => control.fail(&why),
+    }
+}
+
+fn may_shrink(field: JobField) -> bool {
+    matches!(field, JobField::MinNodes | JobField::RequiredNodes)
 }
 
 /// The uid of `UserID=`. `Err`: a text for the user.
@@ -115,9 +127,10 @@ async fn send(
         control.fail("scontrol: error: Update of ArrayTaskThrottle is only allowed on ArrayJobId");
         return Err(errno::ESLURM_NOT_SUPPORTED.to_string());
     }
-    let may_shrink = update.fields().any(|field| matches!(field, JobField::MinNodes | JobField::RequiredNodes));
-    control.change_job(reach, request::Body::UpdateJob(update)).await.map_err(|refusal| refusal.text)?;
-    if may_shrink && let Ok(job) = first_job(reach, &target).await {
+    let (shrinks, update) = (update.fields().any(may_shrink), Change::Update(update));
+    let result = change(reach, update.of(target.clone())).await;
+    control.print_notes(&update, result).map_err(|refusal| refusal.text)?;
+    if shrinks && let Ok(job) = first_job(reach, &target).await {
         write_scripts(control, &job)?;
     }
     Ok(())

@@ -59,7 +59,7 @@ impl Cluster {
         self.forget_priorities();
         if only_rises {
             let now_ms = self.now_ms();
-            for (association, share) in &self.priorities().accounts.fair_shares {
+            for (association, share) in self.priorities().accounts.fair_shares.iter() {
                 self.edit_usage(Group::Association(*association), |usage| usage.peaks.note(now_ms, share.factor));
             }
             self.forget_priorities();

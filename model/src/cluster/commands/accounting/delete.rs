@@ -27,7 +27,7 @@ impl Draft<'_> {
             return Err(Refusal::new(errno::SLURM_ERROR, why));
         }
         self.check_default_accounts(&named, &BTreeSet::new())?;
-        let all = self.with_accounts_below(&named);
+        let all = self.accounting.with_accounts_below(named.iter().map(String::as_str));
         self.check_default_accounts(&all, &all)?;
         let meant: BTreeSet<String> = named.iter().filter(|_| !filter.keeps_accounts).cloned().collect();
         let mut next: Vec<String> = named.into_iter().rev().collect();
@@ -40,16 +40,6 @@ impl Draft<'_> {
             }
         }
         Ok(())
-    }
-
-    fn with_accounts_below(&self, accounts: &[String]) -> BTreeSet<String> {
-        let (mut all, mut next) = (BTreeSet::new(), Vec::from_iter(accounts.iter().map(String::as_str)));
-        while let Some(account) = next.pop() {
-            if all.insert(account.to_owned()) {
-                next.extend(self.accounting.accounts_below(account));
-            }
-        }
-        all
     }
 
     /// Refuses to take away the default account of a user who has other accounts too, apart from those in `ignored`.
@@ -144,9 +134,9 @@ impl Draft<'_> {
         if self.accounting.users.remove(user).is_none() {
             return Ok(());
         }
-        for account in self.accounting.accounts.clone().into_values() {
+        for account in self.accounting.accounts.clone().values() {
             if account.coordinators.iter().any(|name| name == user) {
-                let mut row = (*account).clone();
+                let mut row = (**account).clone();
                 row.coordinators.retain(|name| name != user);
                 self.accounting.put_account(row);
             }

@@ -88,11 +88,11 @@ impl Draft<'_> {
     /// Removes the name from all lists.
     fn forget_qos(&mut self, qos: &str) {
         let is_other = |name: &String| name != qos;
-        for known in self.accounting.qos.clone().into_values().filter(|it| it.row.preempt.iter().any(|it| it == qos)) {
+        for known in self.accounting.qos.clone().values().filter(|it| it.row.preempt.iter().any(|it| it == qos)) {
             let preempt = known.row.preempt.iter().filter(|name| is_other(name)).cloned().collect();
             self.accounting.put_qos(QosRow { preempt, ..known.row.clone() });
         }
-        for known in self.accounting.associations.clone().into_values() {
+        for known in self.accounting.associations.clone().values() {
             let mut row = known.row.clone();
             if let Some(names) = &mut row.qos {
                 names.add.retain(is_other);

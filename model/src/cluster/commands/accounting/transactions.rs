@@ -1,8 +1,5 @@
 //! Records who changed what. Transactions follow from the rows before and after a command, so no change is missed.
 
-use std::collections::BTreeMap;
-use std::sync::Arc;
-
 use muster_dialect::sluid::sluid;
 use muster_proto::durable::{AdminLevel, ResourceRow, Series, Transaction, record_row::About};
 
@@ -10,12 +7,12 @@ use super::columns::{Columns, RowDescription};
 use super::draft::Draft;
 use super::jobs::column;
 use super::resources;
-use crate::accounting::Group;
+use crate::accounting::{Group, RowMap};
 
 /// The part of a change that a transaction keeps, bytes.
 const INFO_BYTES_MAX: usize = 512;
 
-type Resources = BTreeMap<String, Arc<ResourceRow>>;
+type Resources = RowMap<String, ResourceRow>;
 
 /// The records of one command.
 struct Transactions {
@@ -59,26 +56,21 @@ impl Draft<'_> {
 }
 
 impl Transactions {
-    fn compare<K: Ord, R>(
+    fn compare<K: Clone + Ord, R>(
         &mut self,
-        before: &BTreeMap<K, Arc<R>>,
-        after: &BTreeMap<K, Arc<R>>,
+        before: &RowMap<K, R>,
+        after: &RowMap<K, R>,
         describe: fn(&R) -> RowDescription,
     ) {
-        for (key, row) in after {
-            match before.get(key) {
-                Some(old) if Arc::ptr_eq(old, row) => {}
-                Some(old) => {
-                    let row = describe(row);
-                    self.add_modified(&row, row.columns.since(&describe(old).columns));
-                }
-                None => {
-                    let row = describe(row);
-                    self.add(of_row("Add", &row, row.name.clone(), row.columns.since(&Columns::default())));
-                }
+        let changes = after.changes(before);
+        for change in &changes {
+            let Some(row) = change.after.map(describe) else { continue };
+            match change.before {
+                Some(old) => self.add_modified(&row, row.columns.since(&describe(old).columns)),
+                None => self.add(of_row("Add", &row, row.name.clone(), row.columns.since(&Columns::default()))),
             }
         }
-        for row in before.iter().filter(|(key, _)| !after.contains_key(key)).map(|(_, row)| describe(row)) {
+        for row in changes.iter().filter(|it| it.after.is_none()).filter_map(|it| it.before.map(describe)) {
             self.add(of_row("Remove", &row, row.condition.clone(), String::new()));
             self.records.push((Series::Deletions, row.deletion));
         }

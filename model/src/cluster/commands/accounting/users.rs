@@ -224,9 +224,9 @@ impl Draft<'_> {
     }
 
     fn rename_coordinator(&mut self, user: &str, new_name: &str) {
-        for account in self.accounting.accounts.clone().into_values() {
+        for account in self.accounting.accounts.clone().values() {
             if account.coordinators.iter().any(|name| name == user) {
-                let mut row = (*account).clone();
+                let mut row = (**account).clone();
                 row.coordinators.retain(|name| name != user && name != new_name);
                 row.coordinators.push(new_name.to_owned());
                 self.accounting.put_account(row);

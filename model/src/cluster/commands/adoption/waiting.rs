@@ -27,7 +27,7 @@ impl Cluster {
         for id in self.calls.ids_of(Kind::Suspend).collect::<Vec<_>>() {
             self.calls.remove(id, &mut self.changed);
         }
-        self.forget_inventory();
+        self.recent.forget();
         self.end_adoption_if_complete();
     }
 

@@ -28,8 +28,7 @@ impl Cluster {
         let request = &spec.request;
         let tasks_max = request.ntasks_per_node.saturating_mul(request.min_nodes);
         let needs_more_nodes = request.max_nodes > request.min_nodes || (1..request.ntasks).contains(&tasks_max);
-        let types = &self.borrow_inventory().node_types;
-        !needs_more_nodes && partition.node_types.keys().all(|at| cpus <= types[*at as usize].total.cpus)
+        !needs_more_nodes && (partition.positions.is_empty() || cpus <= partition.least_node.0)
     }
 }
 

@@ -14,6 +14,9 @@ use crate::resources::NodeFree;
 impl Cluster {
     /// Makes nodes, partitions and reservations follow `in_force`.
     pub(crate) fn take_nodes_of(&mut self, in_force: InForce) {
+        if self.config().is_none_or(|old| old.version != in_force.version) {
+            self.forget_priorities();
+        }
         self.in_force = Some(Arc::new(in_force));
         self.make_configured_nodes();
         self.give_nodes_their_lines();

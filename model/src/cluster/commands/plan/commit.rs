@@ -12,9 +12,11 @@ use crate::cluster::outcome::Outcome;
 use crate::cluster::tables::changes::Event;
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::job::Job;
+use crate::inventory::InventoryPartition;
 use crate::placement::batch_node;
 use crate::policy::cores::{Newcomer, core_mates};
 use crate::policy::limit::Demand;
+use crate::policy::reservation::Reservation;
 use crate::policy::reserved::{Stay, open_licenses};
 use crate::policy::{Denial, allocation, partition};
 use crate::resources::licenses::Licenses;
@@ -46,9 +48,9 @@ impl Cluster {
         self.follow_limits_of_some(refused.iter().map(|(sluid, _)| *sluid));
         for waiting_job in plan.waiting_jobs.iter().take(WAITING_JOBS_MAX) {
             let components = self.jobs.get(waiting_job.sluid).map(|job| job.components()).unwrap_or_default();
-            components.for_each(|sluid| self.note_waiting_job(sluid, waiting_job));
+            components.for_each(|sluid| self.note_waiting_job(sluid, waiting_job, plan));
         }
-        plan.preempts.iter().take(PREEMPTS_MAX).for_each(|decision| self.preempt(decision));
+        plan.preempts.iter().take(PREEMPTS_MAX).for_each(|decision| self.preempt(decision, plan));
         for sluid in plan.moves.iter().take(MOVES_MAX) {
             self.begin_move(*sluid);
         }
@@ -88,21 +90,12 @@ impl Cluster {
 
     fn may_start(&self, job: &Job, class: &JobClass, allocation: &Allocation) -> Result<(), Denial> {
         self.readiness(job).check(self.now_ms())?;
-        let inventory = self.inventory();
-        let named = class.partitions.contains(&allocation.partition);
-        let partition = inventory.partitions.get(&allocation.partition).filter(|_| named).ok_or(Denial::Partition)?;
-        let all = self.reservations.in_force();
-        let name = Some(allocation.reservation.as_str()).filter(|name| !name.is_empty());
-        let choice = all
-            .choices(class, &self.accounting, &inventory)
-            .into_iter()
-            .find(|choice| choice.map(|it| it.row.name.as_str()) == name);
-        let reservation = choice.ok_or(Denial::Reservation)?.map(|reservation| &**reservation);
-        if reservation.is_some_and(|it| !it.is_open(self.now_ms())) {
-            return Err(Denial::Reservation);
+        let (inventory, all) = (self.borrow_inventory(), self.reservations.in_force());
+        let (partition, reservation) = self.admitted_place(class, allocation)?;
+        let mut stay = Stay::new(reservation, self.now_ms(), partition::time_limit_s(class, &partition.rules));
+        if !self.has(Feature::OutdatedPlans) {
+            stay = stay.ignoring_overlap();
         }
-        partition::admits(class, partition, &inventory, &self.accounting, reservation.is_some())?;
-        let stay = Stay::new(reservation, self.now_ms(), partition::time_limit_s(class, &partition.rules)).in_apply();
         let asked = inventory.needed_licenses(&class.request.licenses).ok_or(Denial::License)?;
         let free = open_licenses(all, self.licenses_free(), &stay, |it| self.licenses_used_in(&it.row.name));
         if !free.has(&asked) {
@@ -114,9 +107,30 @@ impl Cluster {
             mates: core_mates(&class.request, &partition.rules),
             reservation: reservation.map_or(0, |it| it.row.id),
         };
-        allocation::accepts(class, partition, &inventory, allocation, &stay, &NodesFor { cluster: self, newcomer })?;
+        allocation::accepts(class, partition, inventory, allocation, &stay, &NodesFor { cluster: self, newcomer })?;
         let owner = Owner::of(class, &allocation.partition);
-        self.limit_check().may_start(&owner, &Demand::of(class, allocation, partition, &inventory))
+        self.limit_check().may_start(&owner, &Demand::of(class, allocation, partition, inventory))
+    }
+
+    /// The partition and the reservation of an allocation, if they admit the job now, and its nodes have the job's features.
+    pub(super) fn admitted_place(
+        &self,
+        class: &JobClass,
+        allocation: &Allocation,
+    ) -> Result<(&InventoryPartition, Option<&Reservation>), Denial> {
+        let inventory = self.borrow_inventory();
+        let named = class.partitions.contains(&allocation.partition);
+        let partition = inventory.partitions.get(&allocation.partition).filter(|_| named).ok_or(Denial::Partition)?;
+        let name = Some(allocation.reservation.as_str()).filter(|name| !name.is_empty());
+        let choices = self.reservations.in_force().choices(class, &self.accounting, inventory);
+        let choice = choices.into_iter().find(|choice| choice.map(|it| it.row.name.as_str()) == name);
+        let reservation = choice.ok_or(Denial::Reservation)?.map(|reservation| &**reservation);
+        if reservation.is_some_and(|it| !it.is_open(self.now_ms())) {
+            return Err(Denial::Reservation);
+        }
+        partition::admits(class, partition, inventory, &self.accounting, reservation.is_some())?;
+        self.check_constraint(class, allocation)?;
+        Ok((partition, reservation))
     }
 
     /// Licenses that running jobs of a reservation have.
@@ -212,7 +226,7 @@ impl Cluster {
     }
 
     /// Stores why a job did not start.
-    fn note_waiting_job(&mut self, sluid: u64, waiting_job: &WaitingJob) {
+    fn note_waiting_job(&mut self, sluid: u64, waiting_job: &WaitingJob, plan: &CommitPlan) {
         let Some(job) = self.jobs.get(sluid).filter(|job| job.is_startable()) else { return };
         let row = &job.row;
         let held = row.hold() != HoldKind::None;
@@ -223,6 +237,10 @@ impl Cluster {
         let (now, immediate) = (self.now_ms(), job.spec().timing.immediate);
         if held || (same && !immediate) {
             return;
+        }
+        if self.gets_second_try(job, plan) {
+            self.edit_job(sluid, |row| row.last_sched_ms = now);
+            return self.events.push(Event::ScheduleAgain);
         }
         self.edit_job(sluid, |row| {
             row.reason = waiting_job.reason;

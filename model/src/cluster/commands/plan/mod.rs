@@ -5,6 +5,7 @@ mod fabric;
 mod het;
 pub(crate) mod moves;
 mod nodes;
+mod outdated;
 pub(crate) mod preempt;
 mod time_limit;
 pub(crate) mod turns;

@@ -8,7 +8,7 @@
 //! Victims that are only suspended need no decision of their own: the job is placed on their cores.
 
 use muster_dialect::step::StepId;
-use muster_proto::durable::{Claim, EndCause, PendingSignal, Preempt, WarnSignal};
+use muster_proto::durable::{Claim, CommitPlan, EndCause, PendingSignal, Preempt, WarnSignal};
 
 use crate::cluster::lifecycle::ending::Ending;
 use crate::cluster::tables::changes::Event;
@@ -29,16 +29,20 @@ const SIGNAL_GRACE_S: u32 = 1;
 
 impl Cluster {
     /// Checks the decision against the newest state. Victims that are gone, or may not be preempted, are left out.
-    pub(super) fn preempt(&mut self, decision: &Preempt) {
+    pub(super) fn preempt(&mut self, decision: &Preempt, plan: &CommitPlan) {
         let needs_nodes = |job: &Job| {
             job.is_startable() || matches!(job.restart_stage(), Some(RestartStage::Moving | RestartStage::Ending))
         };
         let Some(job) = self.jobs.get(decision.sluid).filter(|job| needs_nodes(job)).cloned() else { return };
+        if self.preempts_only_by_new_plan(&job, plan) {
+            return self.events.push(Event::ScheduleAgain);
+        }
         let inventory = self.inventory();
         let allocation =
             decision.allocation.as_ref().filter(|it| job.interned().class.partitions.contains(&it.partition));
         let Some(partition) = allocation.and_then(|it| inventory.partitions.get(&it.partition)) else { return };
-        if self.readiness(&job).check(self.now_ms()).is_err() {
+        let is_in_vain = allocation.is_some_and(|it| self.check_claim(&job, it).is_err());
+        if self.readiness(&job).check(self.now_ms()).is_err() || is_in_vain {
             return;
         }
         let now = self.now_ms();

@@ -31,8 +31,7 @@ impl Cluster {
         let job = self.jobs.get(sluid).filter(|job| !job.is_external()).ok_or_else(|| stale("no such job"))?;
         let newest = job.newest_attempt().filter(|newest| newest.number == attempt);
         let newest = newest.ok_or_else(|| stale(format!("attempt {attempt} is not the newest")))?;
-        let part = newest.nodes.iter().find(|part| part.node == node);
-        let part = part.ok_or_else(|| stale("no part of the attempt"))?;
+        let part = newest.part_on(node).ok_or_else(|| stale("no part of the attempt"))?;
         if self.nodes.get(node).is_some_and(|node| !node.is_awake()) {
             return Err(stale("the node is suspended"));
         }

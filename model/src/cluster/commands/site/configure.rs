@@ -106,6 +106,7 @@ impl Cluster {
         self.meta.feature_level = level;
         self.give_nodes_their_lines();
         self.forget_inventory();
+        self.recent.forget();
         if self.feature_helpers().is_some() {
             self.follow_feature_helpers(false);
         }

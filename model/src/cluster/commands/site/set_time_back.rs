@@ -50,8 +50,8 @@ impl Cluster {
         // At once, for their time limits and charges.
         let running: Vec<u64> = self.jobs.active().map(|job| job.sluid()).collect();
         running.into_iter().for_each(|sluid| self.shift_job(sluid, shift));
-        // The scheduler then reads everything again.
         self.forget_inventory();
+        self.recent.forget();
         self.events.push(Event::ScheduleAgain);
         Ok(Answer { version: shift.by_ms, ..done() })
     }
