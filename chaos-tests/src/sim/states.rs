@@ -55,6 +55,11 @@ pub(super) const RELAYED_SESSIONS: &str = "sessions that took a relay";
 /// A node left its relay for the direct path.
 pub(super) const DIRECT_AGAIN: &str = "sessions that returned to the direct path";
 
+/// A node lost a feature just after a job had been placed there for it.
+pub(super) const CHANGES_AFTER_PLANS: &str = "changes just after a plan";
+/// A node lost a feature just before a job would have been placed there for it.
+pub(super) const CHANGES_BEFORE_PLANS: &str = "changes just before a plan";
+
 /// Stories that did not reach their subject under another seed. Not a state to be reached.
 pub(super) const UNTOLD: &str = "stories not told under a seed of another's";
 
@@ -143,6 +148,9 @@ pub const STATES: &[&str] = &[
     // With racks.
     "jobs with a rack alone",
     "jobs with spread segments",
+    // With changing features.
+    CHANGES_AFTER_PLANS,
+    CHANGES_BEFORE_PLANS,
     // With gangs.
     "steps resumed",
     // With the features of a site.

@@ -44,7 +44,7 @@ pub(super) async fn run(world: World) {
     }
 }
 
-async fn attempt(client: &Client, targets: Vec<JobTarget>) -> Option<Attempt> {
+pub(super) async fn attempt(client: &Client, targets: Vec<JobTarget>) -> Option<Attempt> {
     let answer = until_told(client, Body::ListJobs(ListJobs { targets, ..ListJobs::default() })).await;
     let Ok(reply::Body::Jobs(mut list)) = answer else { return None };
     list.jobs.pop()?.row?.attempts.pop()

@@ -10,6 +10,7 @@ mod external;
 mod founder;
 mod heavy;
 mod hostile;
+mod imager;
 mod lasting;
 mod operator;
 mod passer_by;
@@ -120,6 +121,8 @@ pub(crate) async fn run(world: World, stage: Stage) -> turmoil::Result {
     users.extend(world.shape.site.then(|| tokio::spawn(external::run(world.clone()))));
     let lasts = world.shape.story.is_some_and(|story| story.lasting) || (world.shape.bad_day && world.shape.leases);
     users.extend(lasts.then(|| tokio::spawn(lasting::run(world.clone()))));
+    let has_images = world.shape.story.is_some_and(|story| story.images);
+    users.extend(has_images.then(|| tokio::spawn(imager::run(world.clone()))));
     if world.shape.outlasts_limits() {
         users.push(tokio::spawn(timed::run(world.clone())));
     }

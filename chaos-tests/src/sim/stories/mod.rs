@@ -25,6 +25,7 @@ mod all_nodes_are_away;
 mod budgets_under_faults;
 mod devices_of_every_manner;
 mod disks_replaced_one_after_the_other;
+mod features_change_under_plans;
 mod gangs_take_turns;
 mod late_strike;
 mod launches_late_for_their_cancels;
@@ -71,6 +72,8 @@ pub struct Story {
     pub(super) accounts: bool,
     /// Whether there are power budgets.
     pub(super) budgets: bool,
+    /// Whether the features of a node change while jobs are planned for it.
+    pub(super) images: bool,
     /// A job that recovers by itself.
     pub(super) training: Option<Training>,
     /// Faults, in order of time.
@@ -105,7 +108,7 @@ pub(super) struct Devices {
 }
 
 /// All stories.
-pub const ALL: [&Story; 71] = [
+pub const ALL: [&Story; 72] = [
     &a_clock_put_right_as_others_are_asked::STORY,
     &a_damaged_log::STORY,
     &a_job_that_recovers::SILENT_NODE,
@@ -144,6 +147,7 @@ pub const ALL: [&Story; 71] = [
     &devices_of_every_manner::LYING,
     &devices_of_every_manner::DOUBLED,
     &disks_replaced_one_after_the_other::STORY,
+    &features_change_under_plans::STORY,
     &gangs_take_turns::STORY,
     &late_strike::STORY,
     &launches_late_for_their_cancels::STORY,
@@ -192,6 +196,7 @@ const PLAIN: Story = Story {
     gangs: false,
     accounts: false,
     budgets: false,
+    images: false,
     training: None,
     faults: &[],
     then: None,
