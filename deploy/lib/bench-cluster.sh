@@ -24,6 +24,7 @@ start_bench_cluster() {
 serve_api() {
   (umask 077 && head -c 32 /dev/urandom >"$DIR/etc/jwt.key")
   sed -i "s/^SlurmctldParameters=.*/&,muster_rest_port=$1/" "$DIR/etc/slurm.conf"
+  [ -z "${MUSTER_DEMO_REST_SOCKET:-}" ] || sed -i "s|^SlurmctldParameters=.*|&,muster_rest_socket=$MUSTER_DEMO_REST_SOCKET|" "$DIR/etc/slurm.conf"
   printf '%s\n' AuthAltTypes=auth/jwt "AuthAltParameters=jwt_key=$DIR/etc/jwt.key" >>"$DIR/etc/slurm.conf"
 }
 last_leads() { [ "$(leader)" = "c$CONTROLLERS" ] || muster replica transfer "c$CONTROLLERS"; }
