@@ -161,7 +161,7 @@ async fn watch_events(controller: Arc<ControllerContext>, member: Arc<ReplicaCon
             logging::trace(&member, event);
         }
         match notification {
-            Notification::Event(Event::JobChanged { sluid } | Event::StepChanged { sluid, .. }) => {
+            Notification::Event(Event::JobChanged { sluid, .. } | Event::StepChanged { sluid, .. }) => {
                 member.waiters.wake(sluid)
             }
             Notification::Event(Event::ConfigChanged { .. }) => learn_config(&controller, &member).await,

@@ -79,19 +79,20 @@ fn nodes_of(cluster: &Cluster, events: &[Event]) -> BTreeSet<u32> {
     let (mut nodes, mut jobs, mut steps) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for event in events {
         match event {
-            // Each node of a wide job reports by itself.
-            Event::JobChanged { sluid } if !jobs.insert(*sluid) => {}
-            Event::StepChanged { sluid, step } if !steps.insert((*sluid, *step)) => {}
-            Event::JobChanged { sluid } => {
+            Event::JobChanged { only_on: Some(node), .. }
+            | Event::StepChanged { only_on: Some(node), .. }
+            | Event::NodeChanged { node } => {
+                nodes.insert(*node);
+            }
+            Event::JobChanged { sluid, .. } if !jobs.insert(*sluid) => {}
+            Event::StepChanged { sluid, step, .. } if !steps.insert((*sluid, *step)) => {}
+            Event::JobChanged { sluid, .. } => {
                 let attempt = cluster.jobs.get(*sluid).and_then(|job| job.newest_attempt());
                 nodes.extend(attempt.into_iter().flat_map(|attempt| &attempt.nodes).map(|part| part.node));
             }
-            Event::StepChanged { sluid, step } => {
+            Event::StepChanged { sluid, step, .. } => {
                 let step = cluster.jobs.get(*sluid).and_then(|job| job.step(*step));
                 nodes.extend(step.into_iter().flat_map(|step| step.nodes()).map(|part| part.node));
-            }
-            Event::NodeChanged { node } => {
-                nodes.insert(*node);
             }
             Event::ConfigChanged { .. } | Event::ReplicasChanged | Event::ScheduleAgain => {}
         }

@@ -66,7 +66,7 @@ impl JobLog {
         for part in events.chunks(PART_RECORDS) {
             let jobs: Vec<Arc<Job>> = self.term.member.local.read(|cluster| {
                 let job_of = |event: &Event| match event {
-                    Event::JobChanged { sluid } => cluster.jobs.get(*sluid).cloned(),
+                    Event::JobChanged { sluid, .. } => cluster.jobs.get(*sluid).cloned(),
                     _ => None,
                 };
                 part.iter().filter_map(job_of).collect()

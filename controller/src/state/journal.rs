@@ -84,8 +84,8 @@ impl ChangeJournal {
                 None => self.complete(index),
                 Some(Notification::Missed) => self.restart(local.applied()),
                 Some(Notification::Event(event)) => match event {
-                    Event::JobChanged { sluid } => self.add(index, Change::Job(sluid)),
-                    Event::StepChanged { sluid, step } => self.add(index, Change::Step(sluid, step)),
+                    Event::JobChanged { sluid, .. } => self.add(index, Change::Job(sluid)),
+                    Event::StepChanged { sluid, step, .. } => self.add(index, Change::Step(sluid, step)),
                     Event::NodeChanged { node } => self.add(index, Change::Node(node)),
                     _ => {}
                 },

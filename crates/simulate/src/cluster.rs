@@ -87,7 +87,7 @@ impl VirtualCluster {
             false => self.state.apply_without_rows(&batch, &mut changes.events),
         };
         for event in changes.events {
-            if let Event::JobChanged { sluid } = event {
+            if let Event::JobChanged { sluid, .. } = event {
                 self.changed.insert(sluid);
             }
         }

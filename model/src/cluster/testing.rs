@@ -51,6 +51,8 @@ pub(crate) struct Scene {
     pub(crate) log: Vec<Batch>,
     pub(crate) disk: Disk,
     pub(crate) now_ms: u64,
+    /// Of the last command.
+    pub(crate) events: Vec<Event>,
     requests: u64,
     /// Whether invariants are checked after each command. Switched off for thousands of jobs.
     pub(crate) checks: bool,
@@ -73,6 +75,7 @@ impl Scene {
             log: Vec::new(),
             disk: Disk::new(),
             now_ms: 1_000_000,
+            events: Vec::new(),
             requests: 0,
             checks: true,
         };
@@ -181,11 +184,26 @@ impl Scene {
         let outcome = self.cluster.apply(index, &batch, &mut changes).remove(0);
         self.log.push(batch);
         store(&mut self.disk, &changes);
+        self.events = changes.events;
         let Some(before) = before else { return outcome };
         let mut violations = self.cluster.check();
         violations.extend(self.cluster.check_since(&before));
         assert!(violations.is_empty(), "{violations:?} after {:?}", self.log.last());
+        self.check_orders_of_unnamed_nodes(&before);
         outcome
+    }
+
+    /// If all events name single nodes, the leader looks only at those. So no other node may have a new order.
+    fn check_orders_of_unnamed_nodes(&self, before: &Cluster) {
+        let named = self.events.iter().filter(|event| **event != Event::ScheduleAgain).map(|event| match event {
+            Event::JobChanged { only_on, .. } | Event::StepChanged { only_on, .. } => *only_on,
+            _ => None,
+        });
+        let Some(named) = named.collect::<Option<Vec<u32>>>().filter(|named| !named.is_empty()) else { return };
+        for node in self.cluster.nodes.iter().map(|node| node.index()).filter(|node| !named.contains(node)) {
+            let (old, new) = (dispatch::wanted(before, node), dispatch::wanted(&self.cluster, node));
+            assert!(new.iter().all(|order| old.contains(order)), "node {node}: {new:?} after {:?}", self.log.last());
+        }
     }
 
     /// Proposes a command of the leader itself.

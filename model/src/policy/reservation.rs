@@ -58,6 +58,10 @@ impl Reservation {
 
     /// Cores that it has on a node; `u32::MAX`: the whole node; `None`: it does not have the node.
     pub fn cores_on(&self, node: u32) -> Option<u32> {
+        // At a site with many reservations, most lie wholly before or after a given node.
+        if node < self.row.nodes.first()?.node || self.row.nodes.last()?.node < node {
+            return None;
+        }
         let at = self.row.nodes.binary_search_by_key(&node, |part| part.node).ok()?;
         Some(if self.row.nodes[at].cores == 0 { u32::MAX } else { self.row.nodes[at].cores })
     }

@@ -517,16 +517,17 @@ impl Pool {
         let now_ms = u64::from(now) * 1_000;
         let used = node.parts.iter().filter(|part| part.job.reservation != 0);
         let used = used.map(|part| (part.job.reservation, expected(part.job.end(), now), part.taken)).collect();
-        let reserved = ReservedNode { index, total, free, used, counted: &self.counted, now, now_ms };
         let here: Vec<&Arc<Reservation>> = all.iter().filter(|it| it.cores_on(index).is_some()).collect();
-        let line = |own| if node.usable { reserved.line(all, own) } else { Timeline::default() };
+        let counted = &self.counted;
+        let reserved = ReservedNode { index, total, reservations: &here, free, used, counted, now, now_ms };
+        let line = |own| if node.usable { reserved.line(own) } else { Timeline::default() };
         node.common.set(line(None), true);
         node.reserved.retain(|id, _| here.iter().any(|it| it.row.id == *id));
         for reservation in &here {
             let line = line(Some(reservation));
             node.reserved.entry(reservation.row.id).or_default().set(line, true);
         }
-        next_change(here.into_iter(), now, true)
+        next_change(here.iter().copied(), now, true)
     }
 }
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use muster_proto::durable::ReservationFlag;
 
-use crate::policy::reservation::{Reservation, Reservations};
+use crate::policy::reservation::Reservation;
 use crate::sched::amounts::{Amounts, Counted};
 use crate::sched::timeline::{NEVER, Time, Timeline};
 
@@ -50,6 +50,8 @@ pub(super) struct ReservedNode<'a> {
     pub(super) index: u32,
     /// All that it has.
     pub(super) total: Amounts,
+    /// The reservations that have a part of it, now or later.
+    pub(super) reservations: &'a [&'a Arc<Reservation>],
     /// What is free, if there were no reservations.
     pub(super) free: &'a Timeline,
     /// What running jobs have within each reservation: its id, the expected end, and the amounts.
@@ -61,9 +63,9 @@ pub(super) struct ReservedNode<'a> {
 
 impl ReservedNode<'_> {
     /// What is free for jobs of `own`; `None`: for jobs without a reservation.
-    pub(super) fn line(&self, all: &Reservations, own: Option<&Reservation>) -> Timeline {
+    pub(super) fn line(&self, own: Option<&Reservation>) -> Timeline {
         let mut line = self.free.clone();
-        for other in all.iter().filter(|other| other.keeps_out(own)) {
+        for other in self.reservations.iter().filter(|other| other.keeps_out(own)) {
             self.each_part(other, Span::outer(other, self.now_ms), |from, until, part, used| {
                 line.take(from, until, part.minus(used));
             });

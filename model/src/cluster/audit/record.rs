@@ -47,7 +47,7 @@ impl Cluster {
 
     fn write_entry(&mut self, series: AuditSeries, origin: &Origin, said: Description, answer: &Answer, first: usize) {
         let changed = self.events[first..].iter().filter_map(|event| match event {
-            Event::JobChanged { sluid } => self.job_id_of(*sluid),
+            Event::JobChanged { sluid, .. } => self.job_id_of(*sluid),
             _ => None,
         });
         let row = AuditRow {

@@ -125,7 +125,7 @@ pub fn wanted(cluster: &Cluster, node: u32) -> Vec<NodeOrder> {
     let mut list = Vec::new();
     for sluid in found.allocations.keys() {
         let Some(job) = cluster.jobs.get(*sluid).filter(|job| !job.is_external()) else { continue };
-        let Some(attempt) = job.live_attempt() else { continue };
+        let Some(attempt) = job.newest_attempt() else { continue };
         let Some(part) = attempt.part_on(node) else { continue };
         // The node would refuse an order for another epoch. That part waits for proof.
         if part.epoch == found.row.epoch {

@@ -178,6 +178,8 @@ pub enum Event {
     JobChanged {
         /// Its sluid.
         sluid: u64,
+        /// Only its state on this node has changed, so its other nodes need no order.
+        only_on: Option<u32>,
     },
     /// A step changed.
     StepChanged {
@@ -185,6 +187,8 @@ pub enum Event {
         sluid: u64,
         /// Slurm's number of the step.
         step: u32,
+        /// As for a job.
+        only_on: Option<u32>,
     },
     /// A node's record changed.
     NodeChanged {

@@ -63,7 +63,7 @@ impl Cluster {
         let Some(shared) = self.jobs.rows.get_mut(&sluid) else { return };
         let Some(attempt) = shared.newest_attempt() else { return };
         let Some(at) = attempt.position_of(index) else { return };
-        if !attempt.nodes.iter().any(|node| node.node != index && !node_is_over(node)) {
+        if !attempt.nodes.iter().rev().any(|node| node.node != index && !node_is_over(node)) {
             return self.edit_job(sluid, |row| {
                 row.attempts.last_mut().and_then(|attempt| attempt.nodes.get_mut(at)).into_iter().for_each(change);
             });
@@ -74,7 +74,7 @@ impl Cluster {
         let was_over = node_is_over(node);
         change(node);
         let freed = !was_over && node_is_over(node);
-        self.note_job_change(sluid);
+        self.note_job_change_on(sluid, Some(index));
         if freed {
             self.update_allocation_on(sluid, index);
             self.events.push(Event::ScheduleAgain);
@@ -158,8 +158,12 @@ impl Cluster {
     }
 
     fn note_job_change(&mut self, sluid: u64) {
+        self.note_job_change_on(sluid, None);
+    }
+
+    fn note_job_change_on(&mut self, sluid: u64, only_on: Option<u32>) {
         self.changed.touch(Table::Jobs, sluid.to_be_bytes().to_vec());
-        self.events.push(Event::JobChanged { sluid });
+        self.events.push(Event::JobChanged { sluid, only_on });
         self.recent.push(Changed::Job(sluid));
     }
 

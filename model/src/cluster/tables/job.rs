@@ -482,9 +482,9 @@ pub fn began_ms(attempt: &Attempt) -> u64 {
     if attempt.start_ms == 0 { attempt.placed_ms } else { attempt.start_ms }
 }
 
-/// Whether an attempt is over on all nodes.
+/// Whether an attempt is over on all nodes. They get their orders in ascending order, so a search from the end is short.
 pub fn is_over(attempt: &Attempt) -> bool {
-    attempt.nodes.iter().all(node_is_over)
+    attempt.nodes.iter().rev().all(node_is_over)
 }
 
 /// Whether the work is being ended, or has ended by itself.

@@ -26,7 +26,7 @@ impl Cluster {
         let key = StepKey { sluid, attempt: attempt.number, step: step.id() };
         self.touch_step(key, &step);
         self.reindexed(sluid, |job, _| job.steps_mut().add(Arc::new(step)));
-        self.events.push(Event::StepChanged { sluid, step: key.step });
+        self.events.push(Event::StepChanged { sluid, step: key.step, only_on: None });
     }
 
     /// Both rows of a step. A step without progress has only one.
@@ -39,6 +39,17 @@ impl Cluster {
 
     /// Changes the progress of a step.
     pub(crate) fn edit_step(&mut self, sluid: u64, step: u32, change: impl FnOnce(&mut StepProgress, &StepRecord)) {
+        self.edit_step_on(sluid, step, None, change);
+    }
+
+    /// The same. `only_on`: the node that has reported, if no other one gets an order because of that.
+    pub(crate) fn edit_step_on(
+        &mut self,
+        sluid: u64,
+        step: u32,
+        only_on: Option<u32>,
+        change: impl FnOnce(&mut StepProgress, &StepRecord),
+    ) {
         let now = self.now_ms();
         let Some(shared) = self.jobs.rows.get_mut(&sluid).filter(|job| job.step(step).is_some()) else { return };
         let job = Arc::make_mut(shared);
@@ -58,7 +69,7 @@ impl Cluster {
             self.drop_step_references(&made);
         }
         self.changed.touch(Table::StepProgress, StepKey { sluid, attempt, step }.bytes());
-        self.events.push(Event::StepChanged { sluid, step });
+        self.events.push(Event::StepChanged { sluid, step, only_on });
     }
 
     pub(crate) fn drop_step_references(&mut self, made: &StepRecord) {

@@ -93,3 +93,18 @@ fn pack_with_overcommit_fills_the_first_nodes_and_then_shares_evenly() {
     assert_eq!(task_counts([15; 3], step(7, "cyclic,pack")), [3, 2, 2]);
     assert_eq!(task_counts([15; 3], step(7, "block")), [3, 2, 2]);
 }
+
+#[test]
+fn a_report_about_a_wide_job_concerns_only_its_node() {
+    let (mut scene, sluid) = four_nodes();
+    let (step, _) = start(&mut scene, sluid, on_some(4), true);
+    assert_eq!(scene.events.last(), Some(&Event::StepChanged { sluid, step, only_on: None }));
+    scene.started(sluid, 2, step);
+    assert_eq!(scene.events, [Event::StepChanged { sluid, step, only_on: Some(2) }]);
+    scene.exit(sluid, 1, step, 0);
+    assert_eq!(scene.events, [Event::StepChanged { sluid, step, only_on: Some(1) }]);
+    scene.cancel(ALICE, scene.job(sluid).row.job_id);
+    scene.released(sluid, 3);
+    let of_job: Vec<&Event> = scene.events.iter().filter(|it| matches!(it, Event::JobChanged { .. })).collect();
+    assert_eq!(of_job, [&Event::JobChanged { sluid, only_on: Some(3) }]);
+}

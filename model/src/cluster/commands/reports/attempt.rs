@@ -50,7 +50,7 @@ impl Cluster {
         if is_suspended(attempt) && !is_ending(attempt) {
             return Err(stale("the attempt waits for its first turn"));
         }
-        let mut others = attempt.nodes.iter().filter(|other| other.node != report.node);
+        let mut others = attempt.nodes.iter().rev().filter(|other| other.node != report.node);
         let last = others.all(|other| other.phase() == NodePhase::Prepared || node_is_gone(other));
         if is_ending(attempt) {
             // The attempt was ended before this report: the node has to release it.

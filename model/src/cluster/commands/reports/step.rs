@@ -43,7 +43,7 @@ impl Cluster {
             return;
         }
         let now = self.now_ms();
-        self.edit_step(sluid, step_id, |step, made| {
+        self.edit_step_on(sluid, step_id, Some(node), |step, made| {
             step.started = with(&step.started, position, true);
             if step.start_ms == 0 {
                 step.start_ms = now;
@@ -81,7 +81,7 @@ impl Cluster {
         self.note_failed_step(sluid, step_id, report.node, report.exit.wait_status);
         let now = self.now_ms();
         let end_ms = if report.exit.end_ms == 0 { now } else { report.exit.end_ms.min(now) };
-        self.edit_step(sluid, step_id, |step, _| {
+        self.edit_step_on(sluid, step_id, Some(report.node), |step, _| {
             note_exit(step, report, position, end_ms);
             if last {
                 close(step, report, end_ms);
