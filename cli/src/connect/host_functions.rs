@@ -9,7 +9,7 @@ impl Site {
     pub(crate) fn expand_functions(&self, list: &str, reporter: Reporter) -> Option<String> {
         hostlist::replace_functions(list, |function| {
             let reach = self.reach(reporter).ok()?;
-            let nodes = block_on(reach.client.named_nodes(function)).ok()?.nodes;
+            let nodes = block_on(reach.client.nodes_of(function)).ok()?.nodes;
             let names: Vec<String> = nodes.into_iter().filter_map(|node| node.row).map(|row| row.name).collect();
             (!names.is_empty()).then_some(names)
         })

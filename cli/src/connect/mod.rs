@@ -31,7 +31,7 @@ pub(crate) use clusters::{
 pub(crate) use ping::ping_controllers;
 pub(crate) use process::{
     ENVIRONMENT_BYTES_MAX, Export, ExportError, Here, Propagate, Variables, captured, group_id, own_group_name,
-    own_name, proper_name, user_id, user_name,
+    own_name, proper_name, user_id, user_ids, user_name,
 };
 pub(crate) use reach::{Reach, host_name, open};
 pub(crate) use refusal::{ONE_TRY, Refusal, failed, submission_failed, unexpected};

@@ -1,6 +1,7 @@
 //! Questions for records, each with the answer of its kind.
 
 use muster_channel::CallError;
+use muster_dialect::hostlist;
 use muster_fields::own::{AccountTree, IdleGpus, JobRecords};
 use muster_fields::records::{Job, PackedJobs};
 use muster_proto::durable::JobTarget;
@@ -74,11 +75,16 @@ impl Client {
     }
 
     pub(crate) async fn nodes(&self) -> Result<NodeList, Refusal> {
-        self.named_nodes("").await
+        self.nodes_of("").await
+    }
+
+    /// Those of these nodes that exist. No names mean all nodes.
+    pub(crate) async fn named_nodes(&self, names: impl IntoIterator<Item = &String>) -> Result<NodeList, Refusal> {
+        self.nodes_of(&hostlist::fold(&Vec::from_iter(names))).await
     }
 
     /// The nodes of a host list. An empty list means all.
-    pub(super) async fn named_nodes(&self, list: &str) -> Result<NodeList, Refusal> {
+    pub(super) async fn nodes_of(&self, list: &str) -> Result<NodeList, Refusal> {
         let question = ListNodes { names: list.to_owned(), ..ListNodes::default() };
         match self.call(request::Body::ListNodes(question)).await {
             Ok(reply::Body::Nodes(list)) => Ok(list),

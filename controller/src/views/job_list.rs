@@ -35,6 +35,9 @@ pub(crate) async fn jobs<'a>(
     if request.only_unfinished {
         records.retain(|job| !job.state().is_finished() || job.flags() != JobFlags::NONE);
     }
+    if request.only_placed {
+        records.retain(|job| job.shown_attempt().is_some());
+    }
     let context = DisplayContext::of(member);
     if request.without_hidden {
         remove_hidden(&mut records, &context, &request.of_other_groups);

@@ -64,9 +64,11 @@ impl ShareView<'_> {
 
     fn shows(&self, row: &AssociationRow) -> bool {
         let is_meant = |names: &[String], name: &String| names.is_empty() || names.contains(name);
-        let is_user_meant = row.user.is_empty() || is_meant(&self.request.users, &row.user);
-        let is_visible = self.visibility.shows_member(&row.account, &row.user);
-        is_visible && is_user_meant && is_meant(&self.request.accounts, &row.account)
+        let is_user_meant =
+            if row.user.is_empty() { !self.request.only_users } else { is_meant(&self.request.users, &row.user) };
+        is_user_meant
+            && is_meant(&self.request.accounts, &row.account)
+            && self.visibility.shows_member(&row.account, &row.user)
     }
 
     fn info(&self, association: &Arc<Association>, depth: u32) -> ShareInfo {

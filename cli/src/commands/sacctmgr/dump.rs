@@ -70,9 +70,9 @@ pub(super) fn run(session: &Session, words: &[Word]) -> Result<(), Stop> {
         }
         [_] => {}
     }
-    let directory = session.directory()?;
     let why = " Your user does not have sufficient privileges to dump clusters.";
-    require_level(session, &directory, AdminLevel::Administrator, why)?;
+    require_level(session, AdminLevel::Administrator, why)?;
+    let directory = session.directory()?;
     let file = match file {
         Some(file) => file,
         None => {

@@ -11,7 +11,7 @@ use crate::connect::block_on;
 pub(super) fn run(control: &Control, words: &[String]) -> u8 {
     let [list] = words else { return control.fail("one argument required for keyword:getaddrs") };
     let Ok(names) = hostlist::parse(list) else { return control.fail(&format!("Invalid hostlist: {list}")) };
-    let nodes = match control.reach().map(|reach| block_on(reach.client.nodes())) {
+    let nodes = match control.reach().map(|reach| block_on(reach.client.named_nodes(&names))) {
         Ok(Ok(list)) => list.nodes,
         Ok(Err(refusal)) => return control.fail(&format!("slurm_get_node_alias_addrs error: {}", refusal.text)),
         Err(code) => return code,

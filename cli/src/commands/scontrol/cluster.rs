@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 
 use super::Control;
-use crate::connect::{Clusters, Reporter, Site, block_on};
+use crate::connect::{Clusters, Reporter, Site, SiteError, block_on};
 use crate::request::new_config::{in_force, parse_version};
 
 /// The cluster that was chosen last.
@@ -20,12 +20,12 @@ impl Target {
         Self { names: RefCell::new(names), other: RefCell::default() }
     }
 
-    /// Reads the configuration. If that fails, prints the error.
-    pub(super) fn site(&self, reporter: Reporter) -> Result<Site, u8> {
+    /// `read` gets the configuration of this host. If that fails, prints the error.
+    pub(super) fn site(&self, read: fn() -> Result<Site, SiteError>, reporter: Reporter) -> Result<Site, u8> {
         if let Some(other) = self.other.borrow().clone() {
             return Ok(other);
         }
-        let own = Site::read_all().map_err(|error| error.report(reporter))?;
+        let own = read().map_err(|error| error.report(reporter))?;
         let Some(names) = self.names.borrow().clone() else { return Ok(own) };
         let named = own.named_cluster(&names, reporter)?;
         if !named.is_other() {

@@ -76,7 +76,8 @@ impl Query<'_> {
         let names = self.id.map(|list| BTreeSet::from_iter(hostlist::parse(list).unwrap_or_default()));
         // Slurm names the cluster of a node only in a federation.
         let cluster = Arc::from("");
-        let nodes = self.reach.client.nodes().await?.nodes.into_iter().map(|info| Node::new(info, &cluster));
+        let list = self.reach.client.named_nodes(names.iter().flatten()).await?;
+        let nodes = list.nodes.into_iter().map(|info| Node::new(info, &cluster));
         let nodes = nodes.filter(|node| control.shows_node(node));
         let nodes = nodes.filter(|node| names.as_ref().is_none_or(|names| names.contains(&node.row.name)));
         Ok(self.print(|out| json::nodes(out, nodes.collect(), now_ms())))

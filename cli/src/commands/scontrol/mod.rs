@@ -94,12 +94,12 @@ pub(crate) fn run(words: &[String]) -> u8 {
 impl Control {
     /// Reads the configuration. If that fails, prints the error.
     fn site(&self) -> Result<Site, u8> {
-        self.target.site(self.reporter)
+        self.target.site(Site::read_all, self.reporter)
     }
 
-    /// The connection to the cluster.
+    /// The connection to the cluster. It needs no nodes, which take most of the time to read at a large site.
     fn reach(&self) -> Result<Reach, u8> {
-        self.site()?.reach(self.reporter).map_err(|error| error.report(self.reporter))
+        self.target.site(Site::read, self.reporter)?.reach(self.reporter).map_err(|error| error.report(self.reporter))
     }
 
     /// Whether a partition is listed without being named.

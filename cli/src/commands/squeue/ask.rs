@@ -39,9 +39,9 @@ async fn unknown_node<'a>(reach: &Reach, names: &'a BTreeSet<String>) -> Option<
     if names.is_empty() {
         return None;
     }
-    let list = reach.client.nodes().await.ok()?;
-    let is_known = |name: &String| list.nodes.iter().filter_map(|node| node.row.as_ref()).any(|row| row.name == *name);
-    names.iter().find(|name| !is_known(name))
+    let list = reach.client.named_nodes(names).await.ok()?;
+    let known: BTreeSet<&String> = list.nodes.iter().filter_map(|node| Some(&node.row.as_ref()?.name)).collect();
+    names.iter().find(|name| !known.contains(name))
 }
 
 async fn jobs(reach: &Reach, query: &ListQuery, options: Options<'_>, listing: &Listing<Job>) -> Result<u8, Refusal> {
@@ -53,6 +53,7 @@ async fn jobs(reach: &Reach, query: &ListQuery, options: Options<'_>, listing: &
         without_hidden: query.without_hidden,
         // A named job that has ended is not an unknown one.
         only_unfinished: query.jobs.is_empty() && !query.filter.takes_finished(),
+        only_placed: query.jobs.is_empty() && !query.filter.nodes.is_empty(),
         ..ListJobs::default()
     };
     let packed = reach.client.packed_jobs(question, &reach.cluster).await?;

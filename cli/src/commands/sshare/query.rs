@@ -39,7 +39,7 @@ impl ShareQuery {
     }
 
     pub(super) fn question(&self) -> ListShares {
-        ListShares { accounts: self.accounts.clone(), users: self.users.clone() }
+        ListShares { accounts: self.accounts.clone(), users: self.users.clone(), only_users: self.is_flat }
     }
 
     /// `-v`

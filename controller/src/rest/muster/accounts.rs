@@ -66,7 +66,7 @@ pub(super) async fn qos(call: &mut RestCall) -> Result<Answer, Problem> {
 }
 
 pub(super) async fn shares(call: &mut RestCall) -> Result<Answer, Problem> {
-    let question = ListShares { accounts: Vec::new(), users: names(call, "users") };
+    let question = ListShares { users: names(call, "users"), ..ListShares::default() };
     let Reply::Shares(list) = call.ask(Body::ListShares(question), "Unable to query shares").await? else {
         return Err(unexpected());
     };

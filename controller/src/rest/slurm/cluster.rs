@@ -50,7 +50,8 @@ pub(super) async fn licenses(call: &mut RestCall) -> Result<Answer, Problem> {
 
 pub(super) async fn shares(call: &mut RestCall) -> Result<Answer, Problem> {
     let [accounts, users] = ["accounts", "users"].map(|key| call.parameters(key).map(str::to_owned).collect());
-    let asked = call.ask(Body::ListShares(ListShares { accounts, users }), "Unable to query shares").await?;
+    let question = ListShares { accounts, users, only_users: false };
+    let asked = call.ask(Body::ListShares(question), "Unable to query shares").await?;
     let Reply::Shares(list) = asked else { return Err(unexpected()) };
     let share = |info| Share { info, cluster: call.controller.cluster().to_owned() };
     let all: Vec<Share> = list.shares.into_iter().map(share).collect();

@@ -7,10 +7,10 @@ use muster_fields::json::{self, ControllerPing, Writer};
 use muster_proto::durable::ClusterEvent;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
-use muster_proto::wire::{ListLicenses, Stats};
+use muster_proto::wire::{AccountingPart, ListLicenses, Stats};
 use tokio::time::Instant;
 
-use super::source::{config, warn_if_empty, with_directory};
+use super::source::{config, warn_if_empty, with_directory, with_part};
 use super::{filters, lists};
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, unexpected};
@@ -48,7 +48,8 @@ pub(super) async fn clusters(call: &mut RestCall) -> Result<Answer, Problem> {
     let (conditions, config) = (filters::conditions(call, &filters::CLUSTERS)?, config(call));
     let resources = resources(call).await?;
     let amounts = resources.tres.clone();
-    let all = with_directory(call, move |it| site::clusters(it, &conditions, &config, &resources)).await?;
+    let of_root = Some(AccountingPart::default());
+    let all = with_part(call, false, of_root, move |it| site::clusters(it, &conditions, &config, &resources)).await?;
     warn_if_empty(call, "clusters", all.len());
     Ok(Answer::new(move |out| json::clusters(out, &all, &amounts)))
 }

@@ -5,6 +5,7 @@ use muster_fields::accounts::{Directory, ROOT};
 use muster_proto::durable::Coordinators;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
+use muster_proto::wire::AccountingPart;
 
 use super::super::parse::coordinator::read;
 use super::super::parse::word::Word;
@@ -57,7 +58,9 @@ pub(in super::super) fn delete(session: &Session, words: &[Word]) -> Result<(), 
 
 /// The change without the accounts and users that only other clusters have. A name that no cluster has is an error.
 fn known_here(session: &Session, change: Coordinators) -> Result<Coordinators, Stop> {
-    let directory = session.directory()?;
+    let users = change.users.iter().cloned().chain([ROOT.to_owned()]).collect();
+    let part = AccountingPart { users, accounts: change.accounts.clone(), with_members: false };
+    let directory = session.directory_with(part)?;
     // With `PrivateData`, the caller may not see which accounts and users there are.
     if !directory.accounts.contains_key(ROOT) || !directory.users.contains_key(ROOT) {
         return Ok(change);

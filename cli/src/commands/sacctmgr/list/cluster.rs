@@ -3,6 +3,7 @@
 use muster_fields::accounts::{Key, site};
 use muster_fields::json;
 use muster_proto::durable::ClusterEvent;
+use muster_proto::wire::AccountingPart;
 
 use super::super::clusters::Usual;
 use super::super::parse::cluster::CONDITIONS;
@@ -28,7 +29,7 @@ const FORMAT_OF_FEDERATION: &str = ",federation,id,features,fedstate";
 pub(super) fn list(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, &[CONDITIONS, OF_LIST].concat(), Key::Names)?;
     let found = session.gather(conditions.of(Key::Names), Usual::All, |one| {
-        let directory = one.directory()?;
+        let directory = one.directory_with(AccountingPart::default())?;
         let resources = resources(one)?;
         let lines = site::clusters(&directory, &conditions, &one.site.config, &resources);
         Ok(lines.into_iter().map(|line| (line, resources.tres.clone())).collect())

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use muster_fields::accounts::{Directory, Key, Member, lines, site};
+use muster_fields::accounts::{Directory, Key, Member, lines, part, site};
 use muster_fields::records::AccountingLine;
 use muster_fields::{Value, json};
 use muster_proto::durable::AdminLevel;
+use muster_proto::wire::AccountingPart;
 
 use super::super::clusters::Usual;
 use super::super::parse::conditions::{Known, read_conditions};
@@ -13,7 +14,7 @@ use super::super::parse::word::Word;
 use super::super::session::Session;
 use super::super::stop::Stop;
 use super::print;
-use crate::connect::{to_stdout, user_id};
+use crate::connect::{own_name, to_stdout, user_id, user_ids};
 
 pub(super) fn tres(session: &Session, words: &[Word]) -> Result<(), Stop> {
     const KNOWN: &[Known] = &[(Key::Types, "types", 1), (Key::Names, "names", 1), (Key::Ids, "ids", 1)];
@@ -34,9 +35,8 @@ pub(super) fn wckeys(session: &Session, words: &[Word]) -> Result<(), Stop> {
     ];
     let conditions = read_conditions(words, KNOWN, Key::Names)?;
     let lines = session.gather(conditions.of(Key::Clusters), Usual::All, |one| {
-        let directory = one.directory()?;
-        require_operator(one, &directory, "Your user doesn't have privilege to perform this action")?;
-        Ok(lines::wckeys(&directory, &conditions))
+        require_operator(one, "Your user doesn't have privilege to perform this action")?;
+        Ok(lines::wckeys(&one.directory_for(&conditions, part::of_wckeys)?, &conditions))
     })?;
     match session.notation {
         Some(notation) => session.print_data(notation, |out| json::wckeys(out, &lines)),
@@ -49,9 +49,8 @@ pub(super) fn problems(session: &Session, words: &[Word]) -> Result<(), Stop> {
     let conditions = read_conditions(words, &[(Key::Clusters, "clusters", 1)], Key::Names)?;
     let mut seen = BTreeSet::new();
     let directories = session.gather(conditions.of(Key::Clusters), Usual::All, |one| {
-        let directory = one.directory()?;
-        require_operator(one, &directory, "Access/permission denied")?;
-        Ok(vec![directory])
+        require_operator(one, "Access/permission denied")?;
+        Ok(vec![one.directory()?])
     })?;
     let mut found = problems_of(&directories);
     // Several clusters may have the same user.
@@ -88,33 +87,31 @@ fn problems_of(directories: &[Directory]) -> Vec<Problem> {
     let users = || directories.iter().flat_map(|directory| directory.users.keys());
     let lonely = users().filter(|name| !placed_users.contains(name));
     found.extend(lonely.map(|name| line("", "", name, "User has no Associations")));
-    let unknown = users().filter(|name| user_id(name).is_err());
+    let uids = user_ids(users());
+    let unknown = users().filter(|name| !uids.contains_key(name.as_str()));
     found.extend(unknown.map(|name| line("", "", name, "User does not have a uid")));
     found
 }
 
 /// The history is written by the same command that ends a job, so it has no job that ended elsewhere.
 pub(super) fn runaway_jobs(session: &Session, _words: &[Word]) -> Result<(), Stop> {
-    require_operator(session, &session.directory()?, "You must have an AdminLevel>=Operator to fix runaway jobs")?;
+    require_operator(session, "You must have an AdminLevel>=Operator to fix runaway jobs")?;
     let cluster = &session.site.config.cluster_name;
     let told = to_stdout(&format!("Runaway Jobs: No runaway jobs found on cluster {cluster}\n"));
     if told { Ok(()) } else { Err(Stop::quiet(1)) }
 }
 
-fn require_operator(session: &Session, directory: &Directory, why: &str) -> Result<(), Stop> {
-    require_level(session, directory, AdminLevel::Operator, &format!("sacctmgr: error: {why}"))
+fn require_operator(session: &Session, why: &str) -> Result<(), Stop> {
+    require_level(session, AdminLevel::Operator, &format!("sacctmgr: error: {why}"))
 }
 
 /// Some things only sacctmgr itself refuses. `why`: the line that it prints.
-pub(in super::super) fn require_level(
-    session: &Session,
-    directory: &Directory,
-    level: AdminLevel,
-    why: &str,
-) -> Result<(), Stop> {
+pub(in super::super) fn require_level(session: &Session, level: AdminLevel, why: &str) -> Result<(), Stop> {
+    let name = own_name().to_lowercase();
+    let directory =
+        session.directory_with(AccountingPart { users: vec![name.clone()], ..AccountingPart::default() })?;
     let uid = rustix::process::getuid().as_raw();
     let is_admin = uid == 0 || user_id(&session.site.config.slurm_user) == Ok(uid);
-    let own = directory.users.values().find(|user| user_id(&user.name) == Ok(uid));
-    let has_level = own.is_some_and(|user| user.admin_level() >= level);
+    let has_level = directory.users.get(&name).is_some_and(|user| user.admin_level() >= level);
     if is_admin || has_level { Ok(()) } else { Err(Stop::error(why)) }
 }

@@ -1,13 +1,10 @@
 //! `scontrol show assoc_mgr [users=] [accounts=] [qos=] [flags=]`: each limit with what is in use of it.
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
-
 use muster_fields::text::{LimitsPage, Section};
 use muster_proto::wire::{ListAccounting, ListShares, reply, request};
 
 use super::super::{Control, ask};
-use crate::connect::{Reach, Refusal, block_on, unexpected, user_id};
+use crate::connect::{Reach, Refusal, block_on, unexpected, user_ids};
 use crate::listing::words;
 
 /// Empty lists: all.
@@ -55,24 +52,31 @@ impl Query {
         let reply::Body::Accounting(mut list) = ask(reach, question).await? else {
             return Err(Refusal::of(&unexpected(), ""));
         };
-        let shares = reach.client.shares(ListShares::default()).await?;
+        let shows = |section: &Section| self.sections.is_empty() || self.sections.contains(section);
+        let mut shares = Vec::new();
+        if shows(&Section::Associations) {
+            let (accounts, users) = (self.accounts.clone(), self.users.clone());
+            shares = reach.client.shares(ListShares { accounts, users, only_users: false }).await?;
+        }
         let has = |names: &[String], name: &String| names.is_empty() || names.contains(name);
         list.qos.retain(|row| has(&self.qos, &row.name));
         let is_shown = |account: &String, user: &String| {
             has(&self.accounts, account) && (user.is_empty() || has(&self.users, user))
         };
-        let uids: RefCell<BTreeMap<String, Option<u32>>> = RefCell::default();
+        let listed = list.users.iter().map(|row| &row.name).filter(|_| shows(&Section::Users));
+        let names = listed.chain(shares.iter().map(|share| &share.user));
+        let uids = user_ids(names.filter(|name| !name.is_empty() && has(&self.users, name)));
         let page = LimitsPage {
             list: &list,
             shares: &shares,
             tres: &reach.tracked_tres,
-            uid_of: &|name| *uids.borrow_mut().entry(name.to_owned()).or_insert_with(|| user_id(name).ok()),
+            uid_of: &|name| uids.get(name).copied(),
             shows_user: &|name| has(&self.users, name),
             shows_association: &is_shown,
             form: &control.form,
         };
         let all = [Section::Users, Section::Associations, Section::Qos].into_iter();
-        Ok(page.print(all.filter(|it| self.sections.is_empty() || self.sections.contains(it))))
+        Ok(page.print(all.filter(shows)))
     }
 }
 

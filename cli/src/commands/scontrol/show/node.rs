@@ -1,5 +1,6 @@
 //! `scontrol show node [LIST]`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use muster_fields::records::Node;
@@ -18,7 +19,7 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
         Ok(reach) => reach,
         Err(code) => return code,
     };
-    let nodes = match block_on(reach.client.nodes()) {
+    let nodes = match block_on(reach.client.named_nodes(&names)) {
         Ok(list) => list.nodes,
         Err(refusal) => return control.fail(&format!("slurm_load_node error: {}", refusal.text)),
     };
@@ -27,10 +28,10 @@ pub(super) fn run(control: &Control, id: Option<&str>) -> u8 {
     if names.is_empty() {
         return control.print(&nodes.map(|node| show_node(node, &control.form)).collect::<String>());
     }
-    let nodes: Vec<Node> = nodes.collect();
+    let nodes: BTreeMap<String, Node> = nodes.map(|node| (node.row.name.clone(), node)).collect();
     let mut code = 0;
     for name in &names {
-        code |= match nodes.iter().find(|node| node.row.name == *name) {
+        code |= match nodes.get(name) {
             Some(node) => control.print(&show_node(node.clone(), &control.form)),
             // On standard output, as Slurm has it.
             None => control.print(&format!("Node {name} not found\n")) | 1,
