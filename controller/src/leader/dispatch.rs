@@ -42,10 +42,11 @@ pub(super) async fn run(term: Term) {
 }
 
 async fn dispatch_loop(term: &Term, groups: &CurrentGroups) {
-    let mut wake = Wake::new(term.member.local.replica.events(), term.controller.settings.timers.look_again);
+    let look_again = term.controller.settings.timers.look_again;
+    let mut wake = Wake::new(term.member.local.replica.events(), look_again);
     let mut sent: BTreeMap<u32, SentOrders> = BTreeMap::new();
     let mut nodes: BTreeSet<u32> = term.member.sessions.nodes().into_iter().collect();
-    let mut kept = 0;
+    let (mut kept, mut all_served) = (0, Instant::now());
     loop {
         // No event names a deleted node after its session has ended.
         if sent.len() > 2 * kept {
@@ -60,13 +61,18 @@ async fn dispatch_loop(term: &Term, groups: &CurrentGroups) {
             // If this controller no longer leads, its successor derives the same.
             let _ = term.member.proposer.propose_as_leader(report).await;
         }
-        nodes = tokio::select! {
+        let named = tokio::select! {
             woken = wake.next(concerns) => match woken {
-                WakeReason::Events(events) => term.member.local.read(|cluster| nodes_of(cluster, &events)),
-                WakeReason::Missed | WakeReason::Timeout => term.member.sessions.nodes().into_iter().collect(),
+                WakeReason::Events(events) => Some(term.member.local.read(|cluster| nodes_of(cluster, &events))),
+                WakeReason::Missed | WakeReason::Timeout => None,
             },
-            () = term.member.sessions.arrived.notified() => term.member.sessions.take_newcomers(),
+            () = term.member.sessions.arrived.notified() => Some(term.member.sessions.take_newcomers()),
         };
+        // No event tells that an order has to be repeated, and a busy cluster has no pause between its events.
+        nodes = named.filter(|_| all_served.elapsed() < look_again).unwrap_or_else(|| {
+            all_served = Instant::now();
+            term.member.sessions.nodes().into_iter().collect()
+        });
     }
 }
 

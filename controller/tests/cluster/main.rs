@@ -23,6 +23,7 @@ mod life;
 mod mail;
 mod membership;
 mod new_leader;
+mod orders;
 mod overload;
 mod past;
 mod policy;

@@ -197,6 +197,7 @@ impl Scene {
     fn check_orders_of_unnamed_nodes(&self, before: &Cluster) {
         let named = self.events.iter().filter(|event| **event != Event::ScheduleAgain).map(|event| match event {
             Event::JobChanged { only_on, .. } | Event::StepChanged { only_on, .. } => *only_on,
+            Event::NodeChanged { node } => Some(*node),
             _ => None,
         });
         let Some(named) = named.collect::<Option<Vec<u32>>>().filter(|named| !named.is_empty()) else { return };
