@@ -14,6 +14,9 @@ use prost::DecodeError;
 
 use super::{Client, Refusal, unexpected};
 
+/// Names that are folded together. One range of a host list cannot have all nodes of the largest cluster.
+const FOLDED_NAMES_MAX: usize = 10_000;
+
 impl Client {
     pub(crate) async fn jobs(&self, question: ListJobs) -> Result<JobList, Refusal> {
         match self.call(request::Body::ListJobs(question)).await {
@@ -80,7 +83,8 @@ impl Client {
 
     /// Those of these nodes that exist. No names mean all nodes.
     pub(crate) async fn named_nodes(&self, names: impl IntoIterator<Item = &String>) -> Result<NodeList, Refusal> {
-        self.nodes_of(&hostlist::fold(&Vec::from_iter(names))).await
+        let lists: Vec<String> = Vec::from_iter(names).chunks(FOLDED_NAMES_MAX).map(hostlist::fold).collect();
+        self.nodes_of(&lists.join(",")).await
     }
 
     /// The nodes of a host list. An empty list means all.

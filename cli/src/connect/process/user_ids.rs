@@ -19,7 +19,7 @@ pub(crate) fn user_ids<'a>(names: impl IntoIterator<Item = &'a String>) -> BTree
     let is_many = names.len() > SINGLE_LOOKUPS_MAX;
     let listed = if is_many { first_entries(names.len() * ENTRIES_FOR_EACH_NAME_MAX) } else { BTreeMap::new() };
     // Many directories answer for a name, and list no users.
-    let id = |name: &str| listed.get(name).copied().or_else(|| user_id(name).ok());
+    let id = |name: &str| name.parse().ok().or(listed.get(name).copied()).or_else(|| user_id(name).ok());
     names.into_iter().filter_map(|name| Some((name, id(name)?))).collect()
 }
 

@@ -107,7 +107,7 @@ fn require_operator(session: &Session, why: &str) -> Result<(), Stop> {
 
 /// Some things only sacctmgr itself refuses. `why`: the line that it prints.
 pub(in super::super) fn require_level(session: &Session, level: AdminLevel, why: &str) -> Result<(), Stop> {
-    let name = own_name().to_lowercase();
+    let name = own_name();
     let directory =
         session.directory_with(AccountingPart { users: vec![name.clone()], ..AccountingPart::default() })?;
     let uid = rustix::process::getuid().as_raw();
