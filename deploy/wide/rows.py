@@ -39,6 +39,13 @@ QUESTIONS = {
     "REST associations": "rest slurmdb associations/",
     "REST one user": "rest slurmdb user/u7",
     "muster metrics": "metrics ''",
+    "muster web, jobs": "web jobs",
+    "muster web, counts of jobs": "web queue",
+    "muster web, nodes": "web nodes",
+    "muster web, jobs on nodes": "web nodes/jobs?nodes=$NODES",
+    "muster web, associations": "web associations",
+    "muster web, shares": "web shares",
+    "muster web, runs": "web runs",
     "muster why": "muster why $JOB",
     "muster doctor": "muster doctor --no-jobs || true",
     "muster waste": "muster waste",
@@ -80,7 +87,9 @@ CHANGES = {
 }
 PRELUDE = """set -o pipefail
 as() { setpriv --reuid "$1" --regid users --clear-groups "${@:2}"; }
-rest() { curl -fsS --unix-socket "$REST_SOCKET" -H "X-SLURM-USER-TOKEN: $TOKEN" "http://localhost/$1/v0.0.44/$2"; }
+get() { curl -fsSg --unix-socket "$REST_SOCKET" -H "X-SLURM-USER-TOKEN: $TOKEN" "http://localhost/$1"; }
+rest() { get "$1/v0.0.44/$2"; }
+web() { get "muster/v1/$1"; }
 metrics() { curl -fsSk --noproxy '*' "$METRICS$1"; }
 finish() { while [ -n "$(squeue -h -p debug -u root -o %i)" ]; do sleep 1; done; }
 """

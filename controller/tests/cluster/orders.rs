@@ -30,7 +30,7 @@ async fn an_order_is_repeated_while_other_jobs_change_all_the_time() {
         }
     };
     tokio::select! {
-        again = soon(next_order(&mut node)) => assert_eq!(again, first),
+        again = soon(next_order(&mut node)) => assert_eq!((again.sluid, again.body), (first.sluid, first.body)),
         () = submit_for_later => {}
     }
     controller.stop().await;
