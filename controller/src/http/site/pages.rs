@@ -13,9 +13,7 @@ use crate::context::{ControllerContext, ReplicaContext};
 use crate::views;
 
 /// The paths below `/metrics/`.
-pub(crate) const PAGES: [&str; 5] = ["jobs", "jobs-users-accts", NODES, "partitions", "scheduler"];
-/// The page that reads no job.
-const NODES: &str = "nodes";
+pub(crate) const PAGES: [&str; 5] = ["jobs", "jobs-users-accts", "nodes", "partitions", "scheduler"];
 /// Pages are kept for so many times as long as their build took, which so takes at most a tenth of a processor.
 const KEPT_TIMES: u32 = 9;
 
@@ -36,7 +34,7 @@ impl SitePages {
     pub(crate) async fn get(&self, controller: &Arc<ControllerContext>, page: usize) -> Bytes {
         let empty = || Bytes::from(Text::default().finish());
         let Some(member) = controller.member().filter(|member| member.leads()) else { return empty() };
-        let is_of_nodes = PAGES[page] == NODES;
+        let is_of_nodes = PAGES[page] == "nodes";
         let kept = if is_of_nodes { &self.of_nodes } else { &self.others };
         let (asked, mut last) = (Instant::now(), kept.clone().lock_owned().await);
         if let Some(build) = last.as_ref().filter(|build| asked <= build.kept_until) {
