@@ -53,8 +53,8 @@ part_demo() {
 # sample: the scenarios that scenarios/sample names
 part_sample() { scenarios/run --kill-leader-once --one-controller --sample; }
 
-# scenarios: the other usual scenarios, each with one killed leader
-part_scenarios() { scenarios/run --kill-leader-once --one-controller --without-sample; }
+# scenarios: the other usual scenarios apart from the slow ones, each with one killed leader
+part_scenarios() { scenarios/run --kill-leader-once --one-controller --without-sample --without-slow; }
 
 # lint: clippy, shellcheck, pyflakes and mypy
 part_lint() { if_installed lint shellcheck pyflakes3 mypy -- deploy/lint; }

@@ -2,7 +2,6 @@
 # A command or a request changes the records that it names, and no others. An empty or unused condition refuses it.
 # With CONDITIONS=--all, it runs every case of scenarios/sweep/conditions_cases.py, and reads the whole state after each.
 # docs/internals/clients.md#conditions-of-a-change
-# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 need python3

@@ -1,6 +1,5 @@
 #!/bin/bash
 # A sample of the generated cases of deploy/sweep has the answers that Slurm 26.05 gave.
-# It takes a minute.
 . "$(dirname "$0")/../lib/scenario.sh"
 . "$(dirname "$0")/../lib/rest.sh"
 . "$(dirname "$0")/../lib/sweep.sh"
