@@ -5,6 +5,8 @@
 need_controllers() {
   local name
   for name; do
+    # Version 2 confines devices with a BPF program, and has no controller for that.
+    [ "$name" = devices ] && [ -e /sys/fs/cgroup/cgroup.controllers ] && continue
     [ -d "/sys/fs/cgroup/$name" ] || grep -qsw "$name" /sys/fs/cgroup/cgroup.controllers && continue
     echo "it needs the cgroup controller $name"
     exit 77
