@@ -86,6 +86,7 @@ fn settings(name: &str, address: &str, store: PathBuf, files: ConfigFiles) -> Se
         raft_runtime: None,
         listing_runtime: None,
         history_runtime: None,
+        scheduler_runtime: None,
         random_seed: None,
         snapshot_every: None,
         feature_level_max: None,

@@ -59,6 +59,8 @@ pub struct Settings {
     pub listing_runtime: Option<Handle>,
     /// The same for listings that read the history from the disk, so that they cannot delay the other listings.
     pub history_runtime: Option<Handle>,
+    /// The runtime of the scheduler, whose cycles can take seconds. `None`: that of requests.
+    pub scheduler_runtime: Option<Handle>,
     /// Seed for election time-outs, for the simulation.
     pub random_seed: Option<u64>,
     /// After so many entries, rows are flushed and the log before them is purged. A part of it is kept for followers that were briefly
@@ -103,6 +105,10 @@ impl Settings {
 
     pub(crate) fn history_handle(&self) -> Handle {
         self.history_runtime.clone().unwrap_or_else(Handle::current)
+    }
+
+    pub(crate) fn scheduler_handle(&self) -> Handle {
+        self.scheduler_runtime.clone().unwrap_or_else(Handle::current)
     }
 }
 

@@ -191,6 +191,7 @@ impl World {
             raft_runtime: None,
             listing_runtime: None,
             history_runtime: None,
+            scheduler_runtime: None,
             random_seed: Some(mixed(self.seed, &format!("{name} raft {start}"))),
             // Frequent enough that runs include purges, and followers that need a snapshot.
             snapshot_every: (!shape.crowd).then_some(SNAPSHOT_EVERY),

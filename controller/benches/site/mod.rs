@@ -42,6 +42,7 @@ pub(crate) async fn start(directory: &Path, lines: &str) -> Result<Controller> {
         raft_runtime: None,
         listing_runtime: None,
         history_runtime: None,
+        scheduler_runtime: None,
         random_seed: None,
         snapshot_every: None,
         feature_level_max: None,

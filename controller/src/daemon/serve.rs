@@ -20,7 +20,7 @@ use super::{own_files, tls};
 
 /// Threads of requests and duties.
 const WORKERS_MAX: usize = 8;
-/// The stack of each of them. An unoptimised build, such as the demo's, needs most of the usual 2 MiB.
+/// The stack of each thread that runs tasks. An unoptimised build, such as the demo's, needs most of the usual 2 MiB.
 const STACK_BYTES: usize = 8 << 20;
 
 /// Serves until a signal ends it (`Ok`), or the replica cannot continue.
@@ -34,6 +34,7 @@ pub(super) fn serve(
     let (raft, stop_raft) = own_thread("raft", || {}, priority::reset)?;
     let (listings, stop_listings) = own_thread("listings", lower_priority, || {})?;
     let (history, stop_history) = own_thread("history", lower_priority, || {})?;
+    let (scheduler, stop_scheduler) = own_thread("scheduler", || {}, || {})?;
     let workers = std::thread::available_parallelism().map_or(2, |cores| cores.get().clamp(2, WORKERS_MAX));
     let mut builder = Builder::new_multi_thread();
     builder.thread_stack_size(STACK_BYTES);
@@ -54,7 +55,7 @@ pub(super) fn serve(
         }
         let had_store = record.as_ref().is_some_and(StateRecord::had_store);
         let controller = Controller::start(
-            Settings { home, fallback, had_store, ..settings(&plan, raft, listings, history) },
+            Settings { home, fallback, had_store, ..settings(&plan, raft, listings, history, scheduler) },
             platform,
             credentials,
             Arc::new(NameService::default()),
@@ -68,12 +69,12 @@ pub(super) fn serve(
         controller.try_regularly(own_files);
         follow_signals(controller, record, &plan, early, ready).await
     });
-    drop((stop_raft, stop_listings, stop_history));
+    drop((stop_raft, stop_listings, stop_history, stop_scheduler));
     runtime.block_on(pid_file.remove());
     served
 }
 
-fn settings(plan: &Plan, raft: Handle, listings: Handle, history: Handle) -> Settings {
+fn settings(plan: &Plan, raft: Handle, listings: Handle, history: Handle, scheduler: Handle) -> Settings {
     let path = plan.conf_path.clone();
     Settings {
         name: plan.name.clone(),
@@ -99,6 +100,7 @@ fn settings(plan: &Plan, raft: Handle, listings: Handle, history: Handle) -> Set
         raft_runtime: Some(raft),
         listing_runtime: Some(listings),
         history_runtime: Some(history),
+        scheduler_runtime: Some(scheduler),
         random_seed: None,
         snapshot_every: None,
         feature_level_max: None,
@@ -107,8 +109,8 @@ fn settings(plan: &Plan, raft: Handle, listings: Handle, history: Handle) -> Set
     }
 }
 
-/// A runtime with its own thread: for Raft, so that requests cannot delay heartbeats, and for listings, so that they cannot delay
-/// anything else. It ends when the sender is dropped. Its helper threads for blocking calls first run `helper`.
+/// A runtime with its own thread: for Raft, so that requests cannot delay heartbeats, and for listings and the scheduler, so that they
+/// cannot delay anything else. It ends when the sender is dropped. Its helper threads for blocking calls first run `helper`.
 fn own_thread(name: &str, begin: fn(), helper: fn()) -> Result<(Handle, oneshot::Sender<()>)> {
     let mut builder = Builder::new_current_thread();
     let runtime = builder.enable_all().on_thread_start(helper).build();
@@ -120,7 +122,8 @@ fn own_thread(name: &str, begin: fn(), helper: fn()) -> Result<(Handle, oneshot:
         // Dropping the sender is the signal.
         let _ = runtime.block_on(stopped);
     };
-    std::thread::Builder::new().name(name.into()).spawn(run).with_context(|| format!("{name}: thread"))?;
+    let thread = std::thread::Builder::new().name(name.into()).stack_size(STACK_BYTES);
+    thread.spawn(run).with_context(|| format!("{name}: thread"))?;
     Ok((handle, stop))
 }
 

@@ -5,17 +5,17 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use muster_model::cluster::audit::Description;
-use muster_model::sched::Standing;
 use muster_proto::durable::command::Body;
-use tokio::task::JoinSet;
+use tokio::task::{JoinError, JoinSet};
 
 use super::hand_config;
 use super::hand_over_backoff::HandOverBackoff;
+use super::standby::Standby;
 use super::term::Term;
 use super::{
     buffers, calls, crontabs, dispatch, feed, fence, fence_probes, follow_limits, give_way, hangs, idle_gpus, inactive,
     job_log, key_samples, liveness, membership, moves, old_history, outbox, ports, readings, replica_health,
-    reservation_programs, retention, schedule, silence, standby, state_check, summon, time, timers, work,
+    reservation_programs, retention, schedule, silence, state_check, summon, time, timers, work,
 };
 use crate::context::{ControllerContext, ReplicaContext};
 use crate::propose::leader_command;
@@ -28,13 +28,13 @@ pub(crate) async fn run(controller: Arc<ControllerContext>, member: Arc<ReplicaC
     let mut changes = member.local.leadership_changes();
     let hand_over_backoff = Arc::new(HandOverBackoff::default());
     let mut recorded = 0;
-    let mut standing = Standing::default();
+    let standby = Standby::default();
     loop {
         let now = member.local.leadership();
         if now.leads() {
             let (controller, hand_over_backoff) = (controller.clone(), hand_over_backoff.clone());
             let term = Term { controller, member: member.clone(), number: now.term, hand_over_backoff };
-            lead(&term, &mut recorded, std::mem::take(&mut standing)).await;
+            lead(&term, &mut recorded, &standby).await;
             // If only the quorum was late, the duties pause and the nodes stay connected.
             if member.local.leads_in(term.number) {
                 tracing::warn!(term = term.number, "no majority answers: the leader's duties pause");
@@ -45,17 +45,18 @@ pub(crate) async fn run(controller: Arc<ControllerContext>, member: Arc<ReplicaC
                 member.key_tests.clear();
             }
         } else {
-            tokio::select! {
-                biased;
-                changed = changes.changed() => if changed.is_err() { return },
-                () = standby::follow(&member, &mut standing) => {}
+            // It ends when the set is dropped.
+            let mut following = JoinSet::new();
+            following.spawn_on(standby.clone().follow(member.clone()), &controller.settings.scheduler_handle());
+            if changes.changed().await.is_err() {
+                return;
             }
         }
     }
 }
 
 /// Returns when `term` has ended, or its quorum is late. `recorded`: the newest term that the audit has of this leader.
-async fn lead(term: &Term, recorded: &mut u64, standing: Standing) {
+async fn lead(term: &Term, recorded: &mut u64, standby: &Standby) {
     let mut changes = term.member.local.leadership_changes();
     let ended = async { while term.is_current() && changes.changed().await.is_ok() {} };
     let check = &term.controller.health.state_check;
@@ -68,12 +69,13 @@ async fn lead(term: &Term, recorded: &mut u64, standing: Standing) {
             return;
         }
         tracing::info!(term = term.number, name = term.controller.name(), "leading");
-        let mut duties = start(term, standing);
+        let mut duties = start(term, standby);
         if std::mem::replace(recorded, term.number) != term.number {
             record_election(term).await;
         }
         while let Some(ended) = duties.join_next().await {
-            if let Err(why) = ended {
+            // A daemon that exits after an error stops the scheduler's thread first.
+            if let Some(why) = ended.err().filter(JoinError::is_panic) {
                 term.controller.fail(format!("a duty of the leader ended: {why}"));
             }
         }
@@ -106,10 +108,10 @@ async fn record_election(term: &Term) {
 }
 
 /// All duties. They end when the set is dropped.
-fn start(term: &Term, standing: Standing) -> JoinSet<()> {
+fn start(term: &Term, standby: &Standby) -> JoinSet<()> {
     let mut duties = JoinSet::new();
     duties.spawn(job_log::run(term.clone()).boxed());
-    duties.spawn(schedule::run(term.clone(), standing).boxed());
+    duties.spawn_on(schedule::run(term.clone(), standby.clone()).boxed(), &term.controller.settings.scheduler_handle());
     duties.spawn(dispatch::run(term.clone()).boxed());
     duties.spawn(hand_config::run(term.clone()).boxed());
     duties.spawn(liveness::run(term.clone()).boxed());

@@ -3,16 +3,19 @@
 //!
 //! A scheduling cycle begins as soon as something has happened that it could use. The pause after a cycle is proportional
 //! to its duration, so planning uses a bounded share of a processor, whatever is submitted.
+//!
+//! It has a thread of its own. tokio's `block_in_place` would pass the work of requests to another thread in each cycle, and the
+//! allocator keeps megabytes for each thread that has served requests.
 
 use std::time::Duration;
 
 use muster_model::cluster::{Event, Outcome};
 use muster_model::sched::{Limits, Standing};
 use muster_proto::durable::{CommitPlan, command};
-use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::time::Instant;
 
 use super::absent_nodes::AbsentNodes;
+use super::standby::Standby;
 use super::term::Term;
 use super::wake::{Wake, WakeReason};
 use crate::context::ReplicaContext;
@@ -25,11 +28,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(2);
 /// Estimates that take no longer are made in each cycle.
 const ESTIMATE_CHEAP: Duration = Duration::from_millis(3);
 
-/// With so many jobs, a cycle can take as long as a user would notice.
-const MANY_JOBS: usize = 10_000;
-
-/// `standing`: what this controller has read as a follower.
-pub(super) async fn run(term: Term, mut standing: Standing) {
+pub(super) async fn run(term: Term, standby: Standby) {
+    let mut standing = standby.take().await;
     let timers = term.controller.settings.timers.clone();
     let mut wake = Wake::new(term.member.local.replica.events(), timers.look_again);
     let mut estimated = Estimated::default();
@@ -114,7 +114,7 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing, 
     estimated.interval = Duration::from_secs(limits.bf_interval_s.into());
     let limits = Limits { estimates: estimated.is_due(), ..limits };
     absent.avoid(term, standing);
-    let mut plan = compute(&term.member, || standing.plan(&limits));
+    let mut plan = standing.plan(&limits);
     let has_waited = absent.are_awaited();
     absent.withhold(term, &mut plan);
     // The next cycle knows which nodes to avoid.
@@ -139,17 +139,6 @@ async fn cycle(term: &Term, estimated: &mut Estimated, standing: &mut Standing, 
     Cycle { pause, again }
 }
 
-/// Runs `work` on this thread. If it may be long, another thread takes over this worker's tasks and sockets first. Otherwise
-/// requests would wait for it, although other workers are idle.
-fn compute<T>(member: &ReplicaContext, work: impl FnOnce() -> T) -> T {
-    let has_workers = Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread;
-    if has_workers && member.local.read(|cluster| cluster.jobs.len()) >= MANY_JOBS {
-        tokio::task::block_in_place(work)
-    } else {
-        work()
-    }
-}
-
 /// The lines of `DebugFlags=Backfill`.
 fn trace_backfill(term: &Term, plan: &CommitPlan) {
     for it in plan.placements.iter().filter(|it| it.backfill) {
@@ -167,7 +156,7 @@ pub(super) async fn read(member: &ReplicaContext, standing: &mut Standing) -> Du
     loop {
         let now_ms = member.now_ms();
         let (started, update) = member.local.read(|cluster| (Instant::now(), standing.look(cluster, now_ms)));
-        compute(member, || standing.follow(update));
+        standing.follow(update);
         took += started.elapsed();
         if standing.is_complete() {
             return took;

@@ -83,6 +83,7 @@ pub(crate) fn settings(name: &str, disk: &MemoryDisk, controllers: Vec<String>) 
         raft_runtime: None,
         listing_runtime: None,
         history_runtime: None,
+        scheduler_runtime: None,
         random_seed: None,
         snapshot_every: None,
         feature_level_max: None,
