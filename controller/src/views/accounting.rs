@@ -19,7 +19,7 @@ pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller, request: &Lis
         add_deleted(member, &accounting, &mut list);
     }
     if request.with_use {
-        list.uses = in_use(member, &accounting);
+        list.uses = in_use(member, &accounting, &list.associations);
         let visibility = member.visibility(caller, "usage");
         let is_of_all = |it: &LimitUse| it.account.is_empty() && it.user.is_empty();
         list.uses.retain(|it| is_of_all(it) || visibility.shows_member(&it.account, &it.user));
@@ -32,10 +32,11 @@ pub(crate) fn accounting(member: &ReplicaContext, caller: &Caller, request: &Lis
     list
 }
 
-fn in_use(member: &ReplicaContext, accounting: &Accounting) -> Vec<LimitUse> {
+fn in_use(member: &ReplicaContext, accounting: &Accounting, listed: &[AssociationInfo]) -> Vec<LimitUse> {
     let (inventory, usages, loads) = member.local.read(|it| (it.inventory(), it.usages.clone(), it.loads.clone()));
     let now_s = member.now_ms() / 1_000;
-    InUse { accounting, loads: &loads, usages: &usages, tres: &inventory.tracked_tres, now_s }.list()
+    let rows = listed.iter().filter(|it| !it.deleted).filter_map(|it| it.row.as_ref());
+    InUse { accounting, loads: &loads, usages: &usages, tres: &inventory.tracked_tres, now_s }.list(rows)
 }
 
 /// Adds the last row of each name that is no longer in use.

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use muster_dialect::tres::TresName;
-use muster_proto::durable::{Limit, LimitKind};
+use muster_proto::durable::{AssociationRow, Limit, LimitKind};
 use muster_proto::wire::LimitUse;
 
 use super::{Accounting, Group, Loads, Usages};
@@ -20,19 +20,19 @@ pub struct InUse<'a> {
 }
 
 impl InUse<'_> {
-    /// Of each group that has jobs or usage.
-    pub fn list(&self) -> Vec<LimitUse> {
+    /// Of each of these associations and of each group of a QOS, if it has jobs or usage.
+    pub fn list<'r>(&self, associations: impl Iterator<Item = &'r AssociationRow>) -> Vec<LimitUse> {
         let of_group = |(group, names): (Group, LimitUse)| LimitUse {
             used: self.used(group),
             raw_usage: self.usages.get(group).tres.billing,
             ..names
         };
-        self.groups().into_iter().map(of_group).filter(|it| !it.used.is_empty()).collect()
+        self.groups(associations).into_iter().map(of_group).filter(|it| !it.used.is_empty()).collect()
     }
 
-    fn groups(&self) -> BTreeMap<Group, LimitUse> {
+    fn groups<'r>(&self, associations: impl Iterator<Item = &'r AssociationRow>) -> BTreeMap<Group, LimitUse> {
         let mut groups = BTreeMap::new();
-        for row in self.accounting.accounts.keys().flat_map(|name| self.accounting.members(name)).map(|it| &it.row) {
+        for row in associations {
             let (association, account, user) = (row.association, row.account.clone(), row.user.clone());
             groups.insert(
                 Group::Association(association),
@@ -62,6 +62,7 @@ impl InUse<'_> {
             (LimitKind::GrpWall, usage.wall_s),
         ];
         let mut used = Vec::from(numbers.map(|(kind, value)| Limit { kind: kind.into(), tres: String::new(), value }));
+        used.retain(|it| it.value != 0);
         let remaining = load.remaining(self.now_s);
         for name in self.tres {
             let amounts = [
@@ -69,9 +70,9 @@ impl InUse<'_> {
                 (LimitKind::GrpTresMins, usage.tres.amount(name) / 60),
                 (LimitKind::GrpTresRunMins, remaining.amount(name) / 60),
             ];
+            let amounts = amounts.into_iter().filter(|(_, value)| *value != 0);
             used.extend(amounts.map(|(kind, value)| Limit { kind: kind.into(), tres: name.to_string(), value }));
         }
-        used.retain(|it| it.value != 0);
         used
     }
 }

@@ -34,9 +34,7 @@ impl Accounting {
     ) -> BTreeMap<u32, &Arc<Association>> {
         let names = || accounts.iter().map(String::as_str);
         let mut named: Vec<_> = names().chain([ROOT]).filter_map(|name| self.association(name, "", "")).collect();
-        if !users.is_empty() {
-            named.extend(self.associations.values().filter(|it| users.contains(&it.row.user)));
-        }
+        named.extend(self.of_users(users));
         if with_members {
             named.extend(self.with_accounts_below(names()).iter().flat_map(|account| self.members(account)));
         }

@@ -10,6 +10,7 @@
 //! account has its own, which hold for everything below it.
 
 mod age_queue;
+mod association_index;
 mod fair_share;
 mod fraction;
 mod group;
@@ -40,7 +41,7 @@ pub use period::{Period, Periods, Span};
 pub(crate) use period::{hour_start, hours, local_day, month_of};
 pub use priorities::AccountPriorities;
 pub use reset::UsageReset;
-pub use row_map::RowMap;
+pub use row_map::{Paged, RowMap};
 pub(crate) use rows::apply_names;
 pub use rows::{Accounting, Association, NORMAL_QOS, Qos, ROOT};
 pub(crate) use usage::scaled;

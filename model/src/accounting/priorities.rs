@@ -22,7 +22,7 @@ pub struct AccountPriorities {
 
 impl AccountPriorities {
     pub(crate) fn new(accounting: Arc<Accounting>, fair_shares: Arc<FairShares>) -> Self {
-        let association_max = accounting.associations.values().map(|it| it.row.priority).max().unwrap_or(0);
+        let association_max = accounting.association_priority_max();
         let qos_max = accounting.qos.values().map(|it| it.row.priority).max().unwrap_or(0);
         Self { accounting, fair_shares, peaks: BTreeMap::new(), association_max, qos_max }
     }

@@ -8,6 +8,7 @@ use muster_proto::durable::{
     AccountRow, AdminLevel, AssociationRow, LimitKind, NameChanges, QosRow, ResourceRow, UserRow,
 };
 
+use crate::accounting::association_index::AssociationIndex;
 use crate::accounting::limits::Limits;
 use crate::accounting::{Group, RowMap};
 
@@ -69,10 +70,13 @@ pub struct Accounting {
     pub partition_qos: BTreeMap<String, String>,
     /// By account, sorted. Copies share those that do not change.
     members: Arc<BTreeMap<String, Arc<Vec<Member>>>>,
+    index: AssociationIndex,
     /// Associations whose past usage is limited.
     metered: BTreeSet<u32>,
     /// The number of limits of each kind that associations set.
     kinds: BTreeMap<LimitKind, u32>,
+    /// The number of associations with each priority.
+    priorities: BTreeMap<u32, u32>,
     /// Accounts directly below an account.
     below: Arc<BTreeMap<String, BTreeSet<String>>>,
 }
@@ -99,12 +103,13 @@ impl Accounting {
         let new = Association { limits: Limits::of(&row.limits), row };
         let id = new.row.association;
         let old = self.associations.get(&id).cloned();
-        old.iter().for_each(|old| self.forget_limits(old));
+        old.iter().for_each(|old| self.forget_settings(old));
         if old.as_ref().is_none_or(|old| old.place() != new.place()) {
             old.iter().for_each(|old| self.take_from_tree(&old.row));
             self.add_to_tree(&new.row);
         }
         new.row.limits.iter().for_each(|limit| *self.kinds.entry(limit.kind()).or_default() += 1);
+        *self.priorities.entry(new.row.priority).or_default() += 1;
         if is_metered(&new.limits) {
             self.metered.insert(id);
         }
@@ -113,17 +118,20 @@ impl Accounting {
 
     pub(crate) fn remove_association(&mut self, id: u32) {
         let Some(association) = self.associations.remove(&id) else { return };
-        self.forget_limits(&association);
+        self.forget_settings(&association);
         self.take_from_tree(&association.row);
     }
 
-    fn forget_limits(&mut self, association: &Association) {
+    fn forget_settings(&mut self, association: &Association) {
         self.metered.remove(&association.row.association);
         association.row.limits.iter().for_each(|limit| *self.kinds.entry(limit.kind()).or_default() -= 1);
         self.kinds.retain(|_, count| *count != 0);
+        *self.priorities.entry(association.row.priority).or_default() -= 1;
+        self.priorities.retain(|_, count| *count != 0);
     }
 
     fn add_to_tree(&mut self, row: &AssociationRow) {
+        self.index.add(row);
         let members = Arc::make_mut(Arc::make_mut(&mut self.members).entry(row.account.clone()).or_default());
         match position(members, &row.user, &row.partition) {
             Ok(at) => members[at].2 = row.association,
@@ -135,6 +143,7 @@ impl Accounting {
     }
 
     fn take_from_tree(&mut self, row: &AssociationRow) {
+        self.index.remove(row);
         let all = Arc::make_mut(&mut self.members);
         if let Some(members) = all.get_mut(&row.account) {
             Arc::make_mut(members).retain(|(.., member)| *member != row.association);
@@ -155,10 +164,21 @@ impl Accounting {
         self.kinds.contains_key(&kind)
     }
 
+    /// The highest priority of an association.
+    pub(crate) fn association_priority_max(&self) -> u32 {
+        self.priorities.last_key_value().map_or(0, |(priority, _)| *priority)
+    }
+
     /// One association. `user` and `partition` may be empty.
     pub fn association(&self, account: &str, user: &str, partition: &str) -> Option<&Arc<Association>> {
-        let members = self.members.get(account)?;
-        self.associations.get(&members[position(members, user, partition).ok()?].2)
+        let mut found = self.index.at(account, user, partition).filter_map(|id| self.associations.get(&id));
+        found.find(|it| it.place()[..3] == [account, user, partition])
+    }
+
+    /// The associations of these users, by id.
+    pub(crate) fn of_users(&self, users: &BTreeSet<String>) -> impl Iterator<Item = &Arc<Association>> {
+        let ids: BTreeSet<u32> = users.iter().flat_map(|user| self.index.of_user(user)).collect();
+        ids.into_iter().filter_map(|id| self.associations.get(&id)).filter(|it| users.contains(&it.row.user))
     }
 
     /// The association of a job: that for its partition, else that for all.

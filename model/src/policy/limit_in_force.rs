@@ -123,7 +123,7 @@ fn is_set(found: &[LimitInForce], kind: Kind, resource: Option<&TresName>) -> bo
 }
 
 /// Limits of these kinds are set in minutes.
-pub(super) fn is_time(kind: Kind) -> bool {
+pub(crate) fn is_time(kind: Kind) -> bool {
     matches!(
         kind,
         Kind::GrpTresMins

@@ -29,7 +29,7 @@ pub mod tres;
 pub(crate) mod watts;
 
 mod denial;
-mod limit_in_force;
+pub(crate) mod limit_in_force;
 mod limit_reason;
 mod readiness;
 mod sharing;

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use muster_dialect::tres::TresName;
 
-use crate::accounting::{AccountPriorities, ONE, Owner};
+use crate::accounting::{AccountPriorities, ONE};
 use crate::inventory::{Inventory, InventoryPartition, PriorityRules};
 use crate::policy::limit::Demand;
 use crate::resources::JobClass;
@@ -161,10 +161,12 @@ impl Priorities {
     }
 
     fn of_association(&self, rules: &PriorityRules, class: &JobClass, partition: &InventoryPartition) -> Factor {
-        let owner = Owner::of(class, &partition.rules.name);
+        if self.accounts.association_max == 0 {
+            return Factor::default();
+        }
         let accounting = &self.accounts.accounting;
-        let own = owner
-            .association(accounting)
+        let own = accounting
+            .association_of(&class.user_name, &class.account, &partition.rules.name)
             .and_then(|own| accounting.lineage(own).map(|it| it.row.priority).find(|priority| *priority != 0));
         Factor::of(
             rules.association,

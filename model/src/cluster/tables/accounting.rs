@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
-use muster_proto::durable::{AccountRow, AdminLevel, AssociationRow, QosRow, ResourceRow, UsageRow, UserRow};
+use muster_proto::durable::{AccountRow, AdminLevel, AssociationRow, Limit, QosRow, ResourceRow, UsageRow, UserRow};
 use prost::Message;
 
-use crate::accounting::{Accounting, Group, NORMAL_QOS, ROOT, RowMap, Usage};
+use crate::accounting::{Accounting, Association, Group, NORMAL_QOS, Paged, Qos, ROOT, RowMap, Usage};
 use crate::cluster::tables::changed_rows::ChangedRows;
 use crate::cluster::tables::changes::{Row, Table};
 use crate::cluster::tables::cluster::Cluster;
 use crate::cluster::tables::rows::RowKey;
+use crate::policy::limit_in_force::is_time;
 
 impl Cluster {
     /// Takes over a changed copy, and stores what is different in it.
@@ -24,6 +25,9 @@ impl Cluster {
             .any(|row| row.alters(|it| (it.place(), it.row.shares)))
         {
             self.fair_shares.take();
+        }
+        if may_alter_time_limits(&before, after) {
+            self.time_limits = Arc::default();
         }
         if self.loads.are_grouped_anew(&before, after) {
             self.loads.regroup(after);
@@ -136,6 +140,15 @@ impl Cluster {
     }
 }
 
+/// Whether waiting jobs may get other time limits, or other flags of their QOS.
+fn may_alter_time_limits(before: &Accounting, after: &Accounting) -> bool {
+    let times = |all: &[Limit]| all.iter().filter(|limit| is_time(limit.kind())).cloned().collect();
+    let of_association = |it: &Association| AssociationRow { limits: times(&it.row.limits), ..it.row.clone() };
+    let of_qos = |it: &Qos| QosRow { limits: times(&it.row.limits), ..it.row.clone() };
+    after.associations.changes(&before.associations).iter().any(|row| row.alters(of_association))
+        || after.qos.changes(&before.qos).iter().any(|row| row.alters(of_qos))
+}
+
 /// Only associations and QOS have stored usage.
 fn usage_key(group: Group) -> Option<Vec<u8>> {
     let (kind, id) = match group {
@@ -157,6 +170,11 @@ fn usage_group(key: &[u8]) -> Option<Group> {
 }
 
 /// Notes the rows that are not shared by both versions.
-fn touch<K: RowKey + Clone, R>(table: Table, before: &RowMap<K, R>, after: &RowMap<K, R>, changed: &mut ChangedRows) {
+fn touch<K: RowKey + Paged + Clone, R>(
+    table: Table,
+    before: &RowMap<K, R>,
+    after: &RowMap<K, R>,
+    changed: &mut ChangedRows,
+) {
     after.changes(before).iter().for_each(|row| changed.touch(table, row.key.bytes()));
 }

@@ -119,6 +119,8 @@ pub struct Cluster {
     pub(super) account_priorities: OnceLock<Arc<AccountPriorities>>,
     /// Derived on first use, and kept until the tree, a share, the counted usage or the configuration changes.
     pub(super) fair_shares: OnceLock<Arc<FairShares>>,
+    /// Replaced whenever associations or QOS change in more than limits that are no times. Only its address counts.
+    pub(crate) time_limits: Arc<()>,
 }
 
 impl Cluster {

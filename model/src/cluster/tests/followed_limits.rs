@@ -130,11 +130,22 @@ fn a_job_above_max_time_starts_when_its_qos_gets_the_flag() {
 }
 
 #[test]
+fn the_leader_notices_a_limit_that_was_changed_and_changed_back() {
+    let mut scene = site_with(&format!("{ENFORCED}{CONF}"));
+    set_wall(&mut scene, "normal", 60);
+    let before = scene.cluster.limit_sources();
+    set_wall(&mut scene, "normal", 90);
+    set_wall(&mut scene, "normal", 60);
+    assert!(before != scene.cluster.limit_sources());
+}
+
+#[test]
 fn more_jobs_than_one_command_takes_all_follow() {
     let mut scene = site_with(&format!("{ENFORCED}{CONF}"));
     scene.checks = false;
     let all: Vec<u64> = (0..2_500).map(|_| scene.submit(without_limit(job("alice", 1)))).collect();
     let before = scene.cluster.limit_sources();
+    set_qos(&mut scene, "normal", QosSettings { limits: limit(LimitKind::MaxJobs, "", 7), ..QosSettings::default() });
     assert!(before == scene.cluster.limit_sources());
     set_wall(&mut scene, "normal", 30);
     assert!(before != scene.cluster.limit_sources());

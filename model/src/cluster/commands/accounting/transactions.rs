@@ -7,7 +7,7 @@ use super::columns::{Columns, RowDescription};
 use super::draft::Draft;
 use super::jobs::column;
 use super::resources;
-use crate::accounting::{Group, RowMap};
+use crate::accounting::{Group, Paged, RowMap};
 
 /// The part of a change that a transaction keeps, bytes.
 const INFO_BYTES_MAX: usize = 512;
@@ -56,7 +56,7 @@ impl Draft<'_> {
 }
 
 impl Transactions {
-    fn compare<K: Clone + Ord, R>(
+    fn compare<K: Clone + Paged, R>(
         &mut self,
         before: &RowMap<K, R>,
         after: &RowMap<K, R>,

@@ -250,11 +250,12 @@ impl Draft<'_> {
         let (accounts, users) = (lower(&filter.accounts)?, lower(&filter.users)?);
         let partitions: BTreeSet<String> = filter.partitions.iter().cloned().collect();
         let is_meant = |names: &BTreeSet<String>, own: &String| names.is_empty() || names.contains(own);
-        let rows = self.accounting.associations.values().map(|it| &it.row).filter(|row| {
-            !row.user.is_empty()
-                && is_meant(&accounts, &row.account)
-                && is_meant(&users, &row.user)
-                && is_meant(&partitions, &row.partition)
+        let of_users: Vec<_> = match users.is_empty() {
+            true => self.accounting.associations.values().collect(),
+            false => self.accounting.of_users(&users).collect(),
+        };
+        let rows = of_users.into_iter().map(|it| &it.row).filter(|row| {
+            !row.user.is_empty() && is_meant(&accounts, &row.account) && is_meant(&partitions, &row.partition)
         });
         Ok(rows.cloned().collect())
     }

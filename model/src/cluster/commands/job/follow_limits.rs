@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use muster_proto::durable::Answer;
 
-use crate::accounting::Accounting;
 use crate::cluster::budget::{Budget, RECORDS_AT_ONCE_MAX};
 use crate::cluster::command_result::{CommandResult, done};
 use crate::cluster::lifecycle::job_limits::{follows_limits, waits};
@@ -19,13 +18,15 @@ const LOOKS_MAX: usize = 2_000;
 
 /// All that such values come from. Two of these are equal only if nothing of it was replaced in between.
 pub struct LimitSources {
-    accounting: Arc<Accounting>,
+    time_limits: Arc<()>,
+    config_version: Option<u64>,
     partitions: Vec<Arc<Partition>>,
 }
 
 impl PartialEq for LimitSources {
     fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.accounting, &other.accounting)
+        Arc::ptr_eq(&self.time_limits, &other.time_limits)
+            && self.config_version == other.config_version
             && self.partitions.iter().map(Arc::as_ptr).eq(other.partitions.iter().map(Arc::as_ptr))
     }
 }
@@ -41,7 +42,11 @@ pub struct OutdatedJobs {
 impl Cluster {
     /// What the limits of waiting jobs come from now.
     pub fn limit_sources(&self) -> LimitSources {
-        LimitSources { accounting: self.accounting.clone(), partitions: self.partitions.iter().cloned().collect() }
+        LimitSources {
+            time_limits: self.time_limits.clone(),
+            config_version: self.config().map(|config| config.version),
+            partitions: self.partitions.iter().cloned().collect(),
+        }
     }
 
     /// The next waiting jobs after the sluid `after` that `FollowLimits` would change.
