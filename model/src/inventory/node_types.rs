@@ -36,28 +36,24 @@ impl NodeType {
 /// Collects node types.
 #[derive(Default)]
 pub(crate) struct NodeTypes {
+    /// The order of each type, by its resources and its active and inactive features.
     known: BTreeMap<(NodeTotal, Vec<String>, Vec<String>), u32>,
-    list: Vec<NodeType>,
 }
 
 impl NodeTypes {
     /// The [`NodeType::order`] of the type with these resources and features.
-    pub(crate) fn of(&mut self, total: &NodeTotal, features: &str, inactive: Vec<String>) -> u32 {
+    pub(crate) fn of(&mut self, total: NodeTotal, features: &str, inactive: Vec<String>) -> u32 {
         let features: Vec<String> =
             features.split(',').map(str::trim).filter(|f| !f.is_empty()).map(String::from).collect();
-        let list = &mut self.list;
-        *self.known.entry((total.clone(), features.clone(), inactive.clone())).or_insert_with(|| {
-            let order = list.len() as u32;
-            list.push(NodeType { total: total.clone(), features, inactive, shape: 0, order });
-            order
-        })
+        let next = self.known.len() as u32;
+        *self.known.entry((total, features, inactive)).or_insert(next)
     }
 
     /// The names of GRES that some node has with `no_consume`, and none without.
     pub(crate) fn uncounted_gres(&self) -> BTreeSet<String> {
         let counted: BTreeSet<&String> =
-            self.list.iter().flat_map(|it| it.total.gres.keys()).map(|of| &of.name).collect();
-        let uncounted = self.list.iter().flat_map(|it| it.total.uncounted_gres.keys()).map(|of| &of.name);
+            self.known.keys().flat_map(|(total, ..)| total.gres.keys()).map(|of| &of.name).collect();
+        let uncounted = self.known.keys().flat_map(|(total, ..)| total.uncounted_gres.keys()).map(|of| &of.name);
         uncounted.filter(|name| !counted.contains(name)).cloned().collect()
     }
 
@@ -65,10 +61,13 @@ impl NodeTypes {
     pub(crate) fn into_list<'a>(self, of_nodes: impl Iterator<Item = &'a mut u32>) -> Vec<NodeType> {
         let shape_of = |it: &NodeType| NodeTotal { mem_mib: 0, tmp_disk_mib: 0, ..it.total.clone() };
         let mut shapes: BTreeMap<NodeTotal, Vec<NodeType>> = BTreeMap::new();
-        let (mut list, mut numbers) = (Vec::new(), vec![0; self.list.len()]);
-        self.list.into_iter().for_each(|it| shapes.entry(shape_of(&it)).or_default().push(it));
+        let (mut list, mut numbers) = (Vec::new(), vec![0; self.known.len()]);
+        for ((total, features, inactive), order) in self.known {
+            let node_type = NodeType { total, features, inactive, shape: 0, order };
+            shapes.entry(shape_of(&node_type)).or_default().push(node_type);
+        }
         for (shape, mut types) in (0..).zip(shapes.into_values()) {
-            types.sort_by_key(|it| it.total.mem_mib);
+            types.sort_by_key(|it| (it.total.mem_mib, it.order));
             list.extend(types.into_iter().map(|it| NodeType { shape, ..it }));
         }
         (0..).zip(&list).for_each(|(number, it)| numbers[it.order as usize] = number);

@@ -248,7 +248,7 @@ impl Inventory {
         let mut node_types = NodeTypes::default();
         let mut nodes: Vec<InventoryNode> = nodes
             .map(|(node, total, active, inactive)| InventoryNode {
-                node_type: node_types.of(&total, active.as_ref(), inactive),
+                node_type: node_types.of(total, active.as_ref(), inactive),
                 ..node
             })
             .collect();

@@ -125,6 +125,9 @@ fn has_wide_node(least: u32, partition: &InventoryPartition) -> bool {
 fn has_room(inventory: &Inventory, partition: &InventoryPartition, request: &ResourceRequest) -> bool {
     let capacities = idle::type_capacities(request, inventory);
     if request.excluded.is_empty() && choice::takes_any_nodes(request, 1) {
+        if fits_evenly(partition, request, &capacities) {
+            return true;
+        }
         let Some(nodes) = layout::choose(request, &by_type(partition, request, &capacities)) else { return false };
         let (count, portion) = (nodes.len() as u32, request.even_portion(nodes.len() as u32));
         let is_large = |at: &u32| capacities.get(inventory.node(*at).node_type).is_some_and(|it| it.takes(portion));
@@ -134,6 +137,25 @@ fn has_room(inventory: &Inventory, partition: &InventoryPartition, request: &Res
         }
     }
     choice::choose(request, inventory, &idle::idle_candidates(request, inventory, partition, &capacities)).is_some()
+}
+
+/// Whether as many nodes as the job wants take an even part of it each. Most jobs find them among the first nodes, so a
+/// submission need not look at all node types. [`layout::choose`] finds nodes for such a job too.
+fn fits_evenly(partition: &InventoryPartition, request: &ResourceRequest, capacities: &ByType<Capacity>) -> bool {
+    let count = request.want_nodes;
+    let has_only_tasks =
+        request.listed_tasks.is_empty() && request.gres_per_job.is_none() && request.tasks_per_device == 0;
+    let is_large = |(node_type, _): &&(u32, u32)| {
+        capacities.get(*node_type).is_some_and(|it| it.takes(request.even_portion(count)))
+    };
+    let mut found = 0;
+    has_only_tasks
+        && (request.min_nodes.max(1)..=request.max_nodes).contains(&count)
+        && choice::takes_any_nodes(request, count)
+        && partition.node_types.iter().filter(is_large).any(|(_, nodes)| {
+            found += nodes;
+            found >= count
+        })
 }
 
 /// Up to as many nodes of each type as the request can use.
@@ -149,6 +171,7 @@ fn by_type(partition: &InventoryPartition, request: &ResourceRequest, capacities
 #[cfg(test)]
 mod tests {
     use muster_proto::durable::Policy;
+    use proptest::prelude::*;
 
     use super::*;
     use crate::sched::testing;
@@ -166,6 +189,26 @@ mod tests {
                 ..JobSpec::default()
             },
         )
+    }
+
+    proptest! {
+        #[test]
+        fn a_job_that_fits_evenly_gets_as_many_nodes_from_the_whole_search(
+            cores in prop::collection::vec(1u32..9, 1..8),
+            (least, more, tasks) in (1u32..5, 0u32..3, 0u32..20),
+        ) {
+            let lines = cores.iter().enumerate().map(|(at, cores)| format!("NodeName=n{at} CoresPerSocket={cores}\n"));
+            let site = format!("SelectType=select/cons_tres\nSelectTypeParameters=CR_Core\n{}", String::from_iter(lines));
+            let inventory = World::of(&site, &["debug Nodes=ALL"]).inventory;
+            let class = testing::class(&format!("-N{least}-{} -n{}", least + more, least + more + tasks));
+            let partition = &inventory.partitions["debug"];
+            let Ok(request) = ResourceRequest::of_class(&class, partition, &inventory) else { return Ok(()) };
+            let capacities = idle::type_capacities(&request, &inventory);
+            if fits_evenly(partition, &request, &capacities) {
+                let found = layout::choose(&request, &by_type(partition, &request, &capacities));
+                prop_assert_eq!(found.map(|nodes| nodes.len() as u32), Some(request.want_nodes));
+            }
+        }
     }
 
     #[test]

@@ -179,7 +179,8 @@ impl Cycle<'_> {
         if let Some(only) = only {
             return only.into_iter().any(|turn| self.fits(turn));
         }
-        let mut walk = queue.walk(Order::Priority);
+        let is_open = |scope: &Scope| self.scopes.get(scope).is_some_and(|it| self.pool.has_open_node(it));
+        let mut walk = queue.walk_in(Order::Priority, is_open);
         while let Some(turn) = self.next_that_may_fit(&mut walk) {
             if self.fits(turn) {
                 return true;

@@ -115,8 +115,9 @@ impl Update {
         let further: Vec<_> =
             if is_first { cluster.jobs.components(job).skip(1).cloned().collect() } else { Vec::new() };
         let readiness = if is_first { cluster.readiness_of_all(job) } else { cluster.readiness(job) };
+        // The record of an array is read with each of its tasks.
         let is_polled = job.is_startable()
-            && (readiness.array_room != u32::MAX
+            && ((readiness.array_room != u32::MAX && job.row.array_sluid != job.sluid())
                 || (job.spec().dependency.is_some() && cluster.jobs.waits_without_events(job.sluid())));
         let counted = self.accounts.counted(cluster, job);
         let failing = || *self.failing_nodes.get_or_insert_with(|| cluster.count_failing_nodes(self.now_ms));

@@ -3,6 +3,7 @@
 mod leaves;
 mod power;
 mod powered;
+mod reservations;
 mod trial;
 
 use std::borrow::Cow;
@@ -29,7 +30,6 @@ use crate::sched::availability::{Availability, Planned, Precedence};
 use crate::sched::license_pool::LicensePool;
 use crate::sched::paused_nodes::PausedNodes;
 use crate::sched::queue::Scope;
-use crate::sched::reserved::{ReservedNode, next_change};
 use crate::sched::timeline::{Time, Timeline};
 
 pub(super) use trial::{Fate, Trial};
@@ -169,6 +169,8 @@ pub(super) struct PoolNode {
     common: Availability,
     /// For jobs of each reservation that has the node, by its id.
     reserved: BTreeMap<u32, Availability>,
+    /// These reservations, by name.
+    reservations: Vec<Arc<Reservation>>,
 }
 
 impl PoolNode {
@@ -305,6 +307,11 @@ impl Pool {
     /// Whether any usable node has a free core.
     pub(super) fn has_free_cores(&self) -> bool {
         self.nodes.iter().any(PoolNode::is_open)
+    }
+
+    /// The same in one partition.
+    pub(super) fn has_open_node(&self, partition: &InventoryPartition) -> bool {
+        partition.positions.iter().any(|position| self.nodes[*position as usize].is_open())
     }
 
     /// The usable nodes of the partition that have something free, in order of preference.
@@ -496,38 +503,6 @@ impl Pool {
     /// Whether less may be free on a node later than now.
     pub(super) fn may_fall(&self, position: u32) -> bool {
         self.planned.contains(position) || self.reserved.contains(position)
-    }
-
-    /// Replaces the reservations.
-    pub(super) fn put_reservations(&mut self, all: Arc<Reservations>) {
-        let positions = |it: &Arc<Reservation>| {
-            it.row.nodes.iter().filter_map(|part| self.inventory.position_of(part.node)).collect::<Vec<_>>()
-        };
-        let touched: BitSet = all.changed_since(&self.reservations).flat_map(positions).collect();
-        self.reserved = all.iter().flat_map(positions).collect();
-        self.licenses.reservations = all.clone();
-        self.reservations = all;
-        touched.iter().for_each(|position| self.update(position));
-    }
-
-    /// Sets what is free for the jobs of each reservation, and for others. Returns when that changes next.
-    fn divide(&self, position: u32, node: &mut PoolNode, free: &Timeline) -> Option<Time> {
-        let (index, total) = (self.inventory.node(position).index, self.total(position));
-        let (all, now) = (&*self.reservations, self.now);
-        let now_ms = u64::from(now) * 1_000;
-        let used = node.parts.iter().filter(|part| part.job.reservation != 0);
-        let used = used.map(|part| (part.job.reservation, expected(part.job.end(), now), part.taken)).collect();
-        let here: Vec<&Arc<Reservation>> = all.iter().filter(|it| it.cores_on(index).is_some()).collect();
-        let counted = &self.counted;
-        let reserved = ReservedNode { index, total, reservations: &here, free, used, counted, now, now_ms };
-        let line = |own| if node.usable { reserved.line(own) } else { Timeline::default() };
-        node.common.set(line(None), true);
-        node.reserved.retain(|id, _| here.iter().any(|it| it.row.id == *id));
-        for reservation in &here {
-            let line = line(Some(reservation));
-            node.reserved.entry(reservation.row.id).or_default().set(line, true);
-        }
-        next_change(here.iter().copied(), now, true)
     }
 }
 

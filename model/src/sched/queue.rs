@@ -303,8 +303,13 @@ impl Queue {
 
     /// All jobs in order, each once for each of its partitions.
     pub(super) fn walk(&self, order: Order) -> Walk<'_> {
+        self.walk_in(order, |_| true)
+    }
+
+    /// The same in some of the scopes.
+    pub(super) fn walk_in(&self, order: Order, is_wanted: impl Fn(&Scope) -> bool) -> Walk<'_> {
         let mut walk = Walk { queue: self, order, heads: BinaryHeap::new(), groups: Vec::new() };
-        for (scope, groups) in &self.scopes {
+        for (scope, groups) in self.scopes.iter().filter(|(scope, groups)| !groups.is_empty() && is_wanted(scope)) {
             for group in groups.values() {
                 walk.groups.push((scope, group));
                 let at = walk.groups.len() - 1;

@@ -51,7 +51,7 @@ pub(super) struct ReservedNode<'a> {
     /// All that it has.
     pub(super) total: Amounts,
     /// The reservations that have a part of it, now or later.
-    pub(super) reservations: &'a [&'a Arc<Reservation>],
+    pub(super) reservations: &'a [Arc<Reservation>],
     /// What is free, if there were no reservations.
     pub(super) free: &'a Timeline,
     /// What running jobs have within each reservation: its id, the expected end, and the amounts.

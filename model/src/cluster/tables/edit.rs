@@ -155,6 +155,10 @@ impl Cluster {
         self.update_allocations(sluid, &keys.taken, &[]);
         self.follow_dependencies(sluid, job.row.array_sluid, Some(Standing::of(&job)), None);
         self.note_job_change(sluid);
+        // A reader cannot tell any more in which array another task may start.
+        if job.row.array_sluid != 0 {
+            self.recent.push(Changed::Job(job.row.array_sluid));
+        }
     }
 
     fn note_job_change(&mut self, sluid: u64) {

@@ -49,8 +49,15 @@ impl Pool {
         let parts: Vec<Part> = staying.into_iter().map(|part| self.without(part, &open)).collect();
         let free = NodeFree::beside(&self.inventory.node_type(position).total, parts.iter().map(|it| &it.allocation));
         let blockers = real.blockers.iter().filter(|job| fate(job) != Fate::Ends).cloned().collect();
-        let mut node =
-            PoolNode { free, parts, blockers, common: real.common.clone(), reserved: real.reserved.clone(), ..*real };
+        let mut node = PoolNode {
+            free,
+            parts,
+            blockers,
+            common: real.common.clone(),
+            reserved: real.reserved.clone(),
+            reservations: real.reservations.clone(),
+            ..*real
+        };
         node.forget_plans(keep);
         self.derive(position, &mut node);
         node
