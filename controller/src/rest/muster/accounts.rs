@@ -9,7 +9,9 @@ use muster_fields::own::{AccountTree, AssociationRows, LimitSources, QosRows, Sh
 use muster_proto::durable::usage_subject::Kind;
 use muster_proto::wire::reply::Body as Reply;
 use muster_proto::wire::request::Body;
-use muster_proto::wire::{AccountingList, ListAccounting, ListPartitions, ListShares, ReportUsage, UsageReport};
+use muster_proto::wire::{
+    AccountingList, AccountingPart, ListAccounting, ListPartitions, ListShares, ReportUsage, UsageReport,
+};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -57,12 +59,12 @@ struct AccountUsage {
 }
 
 pub(super) async fn associations(call: &mut RestCall) -> Result<Answer, Problem> {
-    let list = accounting(call, false).await?;
+    let list = accounting(call, false, None).await?;
     call.in_background(move || Answer::own(&AssociationRows::from(list))).await
 }
 
 pub(super) async fn qos(call: &mut RestCall) -> Result<Answer, Problem> {
-    Ok(Answer::own(&QosRows::from(accounting(call, false).await?)))
+    Ok(Answer::own(&QosRows::from(accounting(call, false, Some(AccountingPart::default())).await?)))
 }
 
 pub(super) async fn shares(call: &mut RestCall) -> Result<Answer, Problem> {
@@ -73,8 +75,8 @@ pub(super) async fn shares(call: &mut RestCall) -> Result<Answer, Problem> {
     call.in_background(move || Answer::own(&ShareRows::from(list))).await
 }
 
-async fn accounting(call: &RestCall, with_use: bool) -> Result<AccountingList, Problem> {
-    let question = ListAccounting { with_deleted: false, with_use, part: None };
+async fn accounting(call: &RestCall, with_use: bool, part: Option<AccountingPart>) -> Result<AccountingList, Problem> {
+    let question = ListAccounting { with_deleted: false, with_use, part };
     match call.ask(Body::ListAccounting(question), "Unable to query limits").await? {
         Reply::Accounting(list) => Ok(list),
         _ => Err(unexpected()),
@@ -83,7 +85,8 @@ async fn accounting(call: &RestCall, with_use: bool) -> Result<AccountingList, P
 
 pub(super) async fn limits(call: &mut RestCall) -> Result<Answer, Problem> {
     let user = call.whole_parameters("user").last().filter(|name| !name.is_empty()).unwrap_or(&call.user);
-    let (list, failed) = (accounting(call, true).await?, "Unable to query limits");
+    let part = AccountingPart { users: vec![user.to_owned()], ..AccountingPart::default() };
+    let (list, failed) = (accounting(call, true, Some(part)).await?, "Unable to query limits");
     let partitions = match call.ask(Body::ListPartitions(ListPartitions::default()), failed).await {
         Ok(Reply::Partitions(list)) => list.partitions,
         Err(private) if private.error == errno::ESLURM_ACCESS_DENIED => Vec::new(),

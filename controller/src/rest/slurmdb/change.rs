@@ -1,6 +1,7 @@
 //! Creates and changes accounts, users, associations, QOS and workload keys.
 
 use muster_fields::Problem;
+use muster_fields::accounts::part;
 use muster_fields::accounts::texts::{account, user};
 use muster_fields::json::changes::{ALL_LISTS, ChangeBuilder, added_accounts, added_users, posted_lists};
 use muster_fields::request::{Member, Warnings};
@@ -9,7 +10,7 @@ use muster_proto::durable::accounting_effect::Kind;
 
 use super::commit::{commit, plan_and_commit};
 use super::posted_query::check_query;
-use super::source::{config, with_directory};
+use super::source::{config, with_part};
 use crate::rest::answer::Answer;
 use crate::rest::call::RestCall;
 
@@ -79,7 +80,7 @@ async fn read<T: Send + 'static>(
     read: impl FnOnce(ChangeBuilder<'_>, &Member<'_>, &mut Warnings) -> Result<T, Problem> + Send + 'static,
 ) -> Result<T, Problem> {
     let (body, config, mut warnings) = (call.body.take(), config(call), Warnings::default());
-    let (result, warnings) = with_directory(call, move |directory| {
+    let (result, warnings) = with_part(call, false, part::of_body(&body), move |directory| {
         (read(ChangeBuilder::new(directory, &config), &Member::root(&body), &mut warnings), warnings)
     })
     .await?;

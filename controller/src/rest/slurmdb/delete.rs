@@ -4,7 +4,7 @@
 
 use muster_fields::Problem;
 use muster_fields::accounts::texts::{Effects, association};
-use muster_fields::accounts::{Key, delete_associations};
+use muster_fields::accounts::{Key, delete_associations, part};
 use muster_fields::request::Member;
 use muster_proto::durable::accounting_change::Change;
 use muster_proto::durable::accounting_effect::Kind;
@@ -13,7 +13,7 @@ use muster_proto::durable::{AccountingEffect, AssociationFilter, QosNames, Workl
 use super::commit::{commit, plan, plan_and_commit, texts};
 use super::filters::{self, Effect, Filter, unsupported};
 use super::lists::ambiguous;
-use super::source::with_directory;
+use super::source::with_part;
 use crate::rest::answer::Answer;
 use crate::rest::call::{RestCall, invalid_query};
 
@@ -70,9 +70,10 @@ async fn matching(call: &RestCall) -> Result<Vec<Change>, Problem> {
     if names.all(String::is_empty) {
         return Err(invalid_query("Name an account, user, id, partition or parent_account", "#/"));
     }
-    with_directory(call, move |directory| delete_associations(directory, &conditions)).await?.map_err(|account| {
-        invalid_query(format!("The account {account} has associations below it that do not match"), "#/")
-    })
+    let part = part::of_associations(&conditions);
+    with_part(call, false, part, move |directory| delete_associations(directory, &conditions)).await?.map_err(
+        |account| invalid_query(format!("The account {account} has associations below it that do not match"), "#/"),
+    )
 }
 
 /// Refuses a body, a parameter that does not act, and an empty value.

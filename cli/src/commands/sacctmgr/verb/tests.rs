@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use muster_fields::accounts::{Conditions, Directory, Key, lines, part};
+use muster_fields::accounts::{Conditions, Directory, Key, delete_associations, lines, part};
 use muster_fields::records::AccountingLine;
 use muster_proto::durable::{AssociationRow, ConfigFile, ConfigFiles};
 use muster_proto::wire::AccountingList;
@@ -253,4 +253,15 @@ fn the_part_of_the_accounts_that_a_listing_asks_for_gives_the_same_lines_as_all_
     }
     let of_amy = session.directory_for(&conditions_with(Key::Names, &["amy"])[0], part::of_users).unwrap();
     assert!(!of_amy.users.contains_key("bob"));
+}
+
+#[test]
+fn a_deletion_of_associations_is_the_same_with_its_part_of_the_accounts() {
+    let session = new_session();
+    let all = session.directory().unwrap();
+    let of_users = conditions_with(Key::Users, &["amy", "amy,bob", "root", "nosuch"]);
+    for conditions in of_users.into_iter().chain(conditions_with(Key::Accounts, &["lab", "science", "other,lab"])) {
+        let part = session.directory_for(&conditions, part::of_associations).unwrap();
+        assert_eq!(delete_associations(&part, &conditions), delete_associations(&all, &conditions), "{conditions:?}");
+    }
 }
