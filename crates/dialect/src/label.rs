@@ -21,11 +21,13 @@ impl Label {
     /// The lines that `data` completes. `unfinished` is the beginning of a line, before and after the call.
     #[must_use]
     pub fn lines(self, unfinished: &mut Vec<u8>, data: &[u8], is_unbuffered: bool) -> Vec<u8> {
-        let mut out = Vec::new();
-        for piece in data.split_inclusive(|byte| *byte == b'\n') {
+        let (prefix, mut out, mut rest) = (self.prefix(), Vec::with_capacity(data.len()), data);
+        while !rest.is_empty() {
+            let piece;
+            (piece, rest) = rest.split_at(memchr::memchr(b'\n', rest).map_or(rest.len(), |at| at + 1));
             unfinished.extend_from_slice(piece);
             if is_unbuffered || unfinished.ends_with(b"\n") || unfinished.len() > LINE_BYTES_MAX {
-                self.write(&mut out, unfinished);
+                add_line(&mut out, &prefix, unfinished);
                 unfinished.clear();
             }
         }
@@ -34,10 +36,18 @@ impl Label {
 
     /// Appends `0: text`, always as a whole line.
     pub fn write(self, out: &mut Vec<u8>, line: &[u8]) {
-        out.extend_from_slice(format!("{:1$}: ", self.task, self.width).as_bytes());
-        out.extend_from_slice(line);
-        if !line.ends_with(b"\n") {
-            out.push(b'\n');
-        }
+        add_line(out, &self.prefix(), line);
+    }
+
+    fn prefix(self) -> String {
+        format!("{:1$}: ", self.task, self.width)
+    }
+}
+
+fn add_line(out: &mut Vec<u8>, prefix: &str, line: &[u8]) {
+    out.extend_from_slice(prefix.as_bytes());
+    out.extend_from_slice(line);
+    if !line.ends_with(b"\n") {
+        out.push(b'\n');
     }
 }
