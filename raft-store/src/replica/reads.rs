@@ -40,7 +40,7 @@ impl Replica {
             let from = [key, &[0; 8]].concat();
             let past = [key, &[0xff; 8]].concat();
             let chunks = rows.range(Table::BlobBytes, &from, Some(&past), BLOB_CHUNKS_MAX)?;
-            let bytes: Vec<u8> = chunks.into_iter().flat_map(|(_, chunk)| chunk).collect();
+            let bytes = Vec::from_iter(chunks.into_iter().map(|(_, chunk)| chunk)).concat();
             Ok((bytes.len() as u64 == row.size).then(|| bytes.into()))
         });
         read.map_err(|error| self.end_for(&error))
