@@ -96,7 +96,10 @@ impl Search {
                 self.target = Some(Target::Route(route));
                 return false;
             }
-            SessionEnd::Closed => self.on_closed(address, in_force),
+            SessionEnd::Closed => {
+                self.on_closed(address, in_force);
+                return true;
+            }
             SessionEnd::Redirected(leader) => self.on_redirected(address, leader),
             SessionEnd::Silent => warn!("Unable to register with controller {address}: no answer in time"),
             SessionEnd::Unreachable(why) | SessionEnd::Failed(why) => self.on_failed(address, why),
@@ -124,8 +127,9 @@ impl Search {
 
     fn on_closed(&mut self, address: &str, in_force: Vec<String>) {
         info!("session with {address} ended");
+        // The oldest controller wins a tied election, and is usually listed first. A wrong guess costs a handshake.
+        self.turn = usize::from(in_force.first().is_some_and(|first| first == address));
         self.list.note_session(in_force, address);
-        self.turn = self.random.next_u64() as usize;
         self.pause_ms = PAUSE_FIRST_MS;
         self.redirects = 0;
         self.last_error.clear();
