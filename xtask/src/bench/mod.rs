@@ -100,7 +100,9 @@ pub(crate) fn run(plan: &Plan) -> Result<()> {
     compare(commands::LISTINGS, &muster, peer.as_ref(), plan.rounds)?;
     std::iter::once(&muster).chain(&peer).try_for_each(Site::clear)?;
     pipelined::print(&pipelined::rate(&muster)?);
-    failover::report(&muster, plan.kills)
+    failover::report(&muster, plan.kills)?;
+    drop((muster, peer));
+    if plan.kills != 0 && matches!(plan.against, Some(Peer::Slurm)) { failover::report_slurm() } else { Ok(()) }
 }
 
 /// Prints a row for each measure.
