@@ -36,7 +36,7 @@ pub(crate) async fn jobs<'a>(
         records.retain(|job| !job.state().is_finished() || job.flags() != JobFlags::NONE);
     }
     if request.only_placed {
-        records.retain(|job| job.shown_attempt().is_some());
+        records.retain(|job| job.newest_attempt().is_some());
     }
     let context = DisplayContext::of(member);
     if request.without_hidden {
@@ -57,8 +57,9 @@ pub(crate) async fn jobs<'a>(
         if let (Some(named), ListedJob::Info(info)) = (named, &mut row) {
             info.array_pending = format!("[{}]", print_ids(&named, 0));
         }
+        let shared_at = request.shares_parts.then_some(count);
         count = count.saturating_add(tasks.as_ref().map_or(1, |tasks| narrow(tasks.len() as u64)));
-        rows_of(row, tasks)
+        rows_of(row, tasks, shared_at)
     });
     (rows.take(rows_max), list)
 }
@@ -89,18 +90,22 @@ fn pending_tasks(job: &Job) -> Vec<u32> {
     array::tasks(&job.row.pending_tasks).take(TASK_ROWS_MAX).collect()
 }
 
-/// One row for each task; `None`: the record itself.
-fn rows_of(row: ListedJob, tasks: Option<Vec<u32>>) -> impl Iterator<Item = ListedJob> {
-    match (row, tasks) {
-        (ListedJob::Info(info), Some(tasks)) => {
-            Either::Left(tasks.into_iter().map(move |task| ListedJob::Info(of_task(&info, task).into())))
+/// One row for each task, which has no record of its own (`squeue -r`); `None`: the record itself.
+/// `shared_at`: the position of the first row, if the others may refer to it.
+fn rows_of(row: ListedJob, tasks: Option<Vec<u32>>, shared_at: Option<u32>) -> impl Iterator<Item = ListedJob> {
+    let (mut info, tasks) = match (row, tasks) {
+        (ListedJob::Info(info), Some(tasks)) => (info, tasks),
+        (row, _) => return Either::Right(std::iter::once(row)),
+    };
+    info.array_pending.clear();
+    info.row.get_or_insert_default().pending_tasks.clear();
+    Either::Left(tasks.into_iter().map(move |task| {
+        let mut own = info.clone();
+        own.row.get_or_insert_default().array_task = Some(task);
+        if info.info_of != shared_at {
+            let row = info.row.take().map(|row| JobRow { spec: None, ..row });
+            *info = JobInfo { row, info_of: shared_at, spec_of: shared_at, ..JobInfo::default() };
         }
-        (row, _) => Either::Right(std::iter::once(row)),
-    }
-}
-
-/// The record of an array as it applies to one pending task, which has no record of its own (`squeue -r`).
-fn of_task(array: &JobInfo, task: u32) -> JobInfo {
-    let row = array.row.clone().map(|row| JobRow { array_task: Some(task), pending_tasks: Vec::new(), ..row });
-    JobInfo { row, array_pending: String::new(), ..array.clone() }
+        ListedJob::Info(own)
+    }))
 }

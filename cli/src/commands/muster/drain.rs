@@ -120,7 +120,7 @@ fn names<'a>(nodes: impl Iterator<Item = &'a Node>) -> String {
 
 async fn jobs_on(reach: &Reach, nodes: &[Node]) -> Result<Vec<Holder>, Refusal> {
     let by_index = nodes.iter().map(|node| (node.row.node, node.row.name.clone())).collect();
-    let list = reach.client.jobs(ListJobs::default()).await?;
+    let list = reach.client.jobs(ListJobs { only_placed: true, only_unfinished: true, ..ListJobs::default() }).await?;
     Ok(holders(Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter(), &by_index))
 }
 

@@ -19,7 +19,8 @@ pub(super) fn run(control: &Control) -> u8 {
 }
 
 async fn lines(reach: &Reach) -> Result<String, Refusal> {
-    let mut list = reach.client.jobs(ListJobs::default()).await?;
+    let mut list =
+        reach.client.jobs(ListJobs { only_placed: true, only_unfinished: true, ..ListJobs::default() }).await?;
     list.jobs.retain(|job| job.completing);
     let rows = reach.client.nodes().await?.nodes.into_iter().filter_map(|node| node.row);
     let names: BTreeMap<u32, String> = rows.map(|row| (row.node, row.name)).collect();

@@ -4,7 +4,7 @@
 //! fields). If no field of the partition is listed, partitions share lines too.
 
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use muster_dialect::state::NodeFlags;
@@ -17,37 +17,58 @@ use super::query::ListQuery;
 pub(super) fn lines(partitions: &[Arc<PartitionInfo>], nodes: &[Arc<Node>], query: &ListQuery) -> Vec<Line> {
     let takes: Vec<Take> = query.listing.format.fields().map(|field| field.take).collect();
     let by_partition = takes.iter().any(|take| matches!(take, Take::Partition(_)));
-    let mut lines: Vec<Line> = Vec::new();
+    let (mut lines, members) = (Vec::<Line>::new(), Members::of(nodes));
+    // The lines that further nodes may join, and the nodes that are in one of them.
+    let (mut open, mut listed) = (HashMap::<Vec<u8>, Vec<usize>>::new(), BTreeSet::new());
     for partition in partitions.iter().filter(|partition| is_shown(partition, query)) {
-        let first = if by_partition || query.by_node { lines.len() } else { 0 };
-        for node in members(partition, nodes).filter(|node| query.takes(node)) {
-            let shares = |line: &&mut Line| {
-                let same_node = !query.by_node || line.nodes.first().is_some_and(|other| Arc::ptr_eq(other, node));
-                same_node && takes.iter().all(|take| line.agrees(node, *take))
-            };
-            match lines[first..].iter_mut().find(shares) {
-                Some(line) if line.nodes.iter().any(|other| Arc::ptr_eq(other, node)) => {}
-                Some(line) => line.nodes.push(node.clone()),
-                None => {
-                    lines.push(Line { partition: partition.clone(), nodes: vec![node.clone()], exact: query.exact })
+        let first = lines.len();
+        let line_of = |nodes: Vec<Arc<Node>>| Line { partition: partition.clone(), nodes, exact: query.exact };
+        if by_partition {
+            (open, listed) = Default::default();
+        }
+        for at in members.of_partition(partition).into_iter().filter(|at| query.takes(&nodes[*at])) {
+            let node = &nodes[at];
+            if query.by_node {
+                lines.push(line_of(vec![node.clone()]));
+            } else if listed.insert(at) {
+                let similar = open.entry(Line::key_of(node, &takes, query.exact)).or_default();
+                match similar.iter().find(|line| takes.iter().all(|take| lines[**line].agrees(node, *take))) {
+                    Some(line) => lines[*line].nodes.push(node.clone()),
+                    None => {
+                        similar.push(lines.len());
+                        lines.push(line_of(vec![node.clone()]));
+                    }
                 }
             }
         }
         // A partition without such a node is listed all the same.
         if by_partition && !query.by_node && !query.reasons && lines.len() == first {
-            lines.push(Line { partition: partition.clone(), nodes: Vec::new(), exact: query.exact });
+            lines.push(line_of(Vec::new()));
         }
     }
     sort(&mut lines, partitions, query);
     lines
 }
 
-fn members<'a>(partition: &'a PartitionInfo, nodes: &'a [Arc<Node>]) -> impl Iterator<Item = &'a Arc<Node>> {
-    let names = muster_dialect::hostlist::parse(&partition.nodes).unwrap_or_default();
-    let names: BTreeSet<String> = names.into_iter().collect();
-    // A node that has left the configuration is listed where it still has jobs.
-    let has_jobs_here = |node: &Node| node.row.removed && node.info.partitions.contains(&partition.name);
-    nodes.iter().filter(move |node| names.contains(&node.row.name) || has_jobs_here(node))
+/// Positions in the list of nodes.
+struct Members<'a> {
+    by_name: HashMap<&'a str, usize>,
+    /// A node that has left the configuration is listed where it still has jobs.
+    removed: Vec<(usize, &'a [String])>,
+}
+
+impl<'a> Members<'a> {
+    fn of(nodes: &'a [Arc<Node>]) -> Self {
+        let all = || nodes.iter().enumerate();
+        let removed = all().filter(|(_, node)| node.row.removed).map(|(at, node)| (at, &node.info.partitions[..]));
+        Self { by_name: all().map(|(at, node)| (node.row.name.as_str(), at)).collect(), removed: removed.collect() }
+    }
+
+    fn of_partition(&self, partition: &PartitionInfo) -> BTreeSet<usize> {
+        let names = muster_dialect::hostlist::parse(&partition.nodes).unwrap_or_default();
+        let removed = self.removed.iter().filter(|(_, own)| own.contains(&partition.name)).map(|(at, _)| *at);
+        names.iter().filter_map(|name| self.by_name.get(name.as_str()).copied()).chain(removed).collect()
+    }
 }
 
 fn is_shown(partition: &PartitionInfo, query: &ListQuery) -> bool {

@@ -87,7 +87,8 @@ pub(super) async fn holders(call: &mut RestCall) -> Result<Answer, Problem> {
     let named =
         |it: NodeRow| NamedNode { name: it.name, is_drained: it.drain, reason: it.reason, reason_ms: it.reason_ms };
     let nodes = rows.into_values().map(named).collect();
-    let question = ListJobs { packed: true, shares_parts: true, shares_records: true, ..ListJobs::default() };
+    let placed = ListJobs { only_placed: true, only_unfinished: true, ..ListJobs::default() };
+    let question = ListJobs { packed: true, shares_parts: true, shares_records: true, ..placed };
     let jobs = call.ask_for_jobs(Body::ListJobs(question), "Unable to query jobs").await?;
     let is_wanted = move |job: &Job| maintenance.as_ref().is_none_or(|it| it.is_met_by(job));
     let find = move || with_all(&jobs, |jobs| own::holders(jobs.filter(&is_wanted), &by_index));

@@ -135,6 +135,19 @@ impl Line {
         Value::Ranked(all.first().map_or(0, |(least, _)| *least), text.into())
     }
 
+    /// Equal for all nodes that [agree](Line::agrees) in these fields, and for few others.
+    pub fn key_of(node: &Node, takes: &[Take], exact: bool) -> Vec<u8> {
+        let mut key = Vec::new();
+        for take in takes {
+            match take {
+                Take::Node(value, _) => value(node).add_sort_key(&mut key),
+                Take::Sizes(sizes) if exact => key.extend(sizes.iter().flat_map(|of| of(&node.info).to_be_bytes())),
+                Take::Sizes(_) | Take::Partition(_) | Take::Key(_) | Take::Nodes(_) => {}
+            }
+        }
+        key
+    }
+
     /// Whether the node has what the line shows by this field.
     pub fn agrees(&self, node: &Arc<Node>, take: Take) -> bool {
         match (take, self.nodes.first()) {

@@ -1,9 +1,9 @@
 //! `scontrol show assoc_mgr`. A limit and its use are written as `4(1)`, and `N` is no limit.
 
 use std::collections::BTreeMap;
+use std::fmt::Write;
 
 use muster_dialect::printable::printable;
-use muster_dialect::tres::TresName;
 use muster_proto::durable::LimitKind::{
     self, GrpJobs, GrpJobsAccrue, GrpSubmitJobs, GrpTres, GrpTresMins, GrpTresRunMins, GrpWall,
 };
@@ -29,7 +29,8 @@ pub struct LimitsPage<'a> {
     pub list: &'a AccountingList,
     /// In the order of the tree.
     pub shares: &'a [ShareInfo],
-    pub tres: &'a [TresName],
+    /// The names of the tracked resources.
+    pub tres: &'a [String],
     pub uid_of: &'a dyn Fn(&str) -> Option<u32>,
     pub shows_user: &'a dyn Fn(&String) -> bool,
     /// By account and user.
@@ -41,7 +42,7 @@ pub struct LimitsPage<'a> {
 struct Pairs<'a> {
     limits: &'a [Limit],
     used: &'a [Limit],
-    tres: &'a [TresName],
+    tres: &'a [String],
 }
 
 impl LimitsPage<'_> {
@@ -55,9 +56,14 @@ impl LimitsPage<'_> {
                 Section::Qos => ("QOS", self.list.qos.iter().map(|row| self.qos(row)).collect()),
             };
             page += &format!("{blank}{title} Records\n{blank}");
-            let line = |line: &String| printable(if self.form.one_line { line.trim() } else { line }).into_owned();
             let gap = if self.form.one_line { " " } else { "\n    " };
-            page.extend(records.iter().map(|lines| lines.iter().map(line).collect::<Vec<_>>().join(gap) + "\n"));
+            for lines in records {
+                for (at, line) in lines.iter().enumerate() {
+                    page += if at == 0 { "" } else { gap };
+                    page += &printable(if self.form.one_line { line.trim() } else { line });
+                }
+                page.push('\n');
+            }
         }
         page
     }
@@ -236,12 +242,26 @@ impl Pairs<'_> {
     }
 
     fn pair(&self, limit: LimitKind, used: LimitKind, tres: &str) -> String {
-        format!("{}({})", or_none(find(self.limits, limit, tres)), find(self.used, used, tres).unwrap_or(0))
+        let mut text = String::new();
+        self.add_pair(&mut text, limit, used, tres);
+        text
+    }
+
+    fn add_pair(&self, text: &mut String, limit: LimitKind, used: LimitKind, tres: &str) {
+        match (find(self.limits, limit, tres), find(self.used, used, tres)) {
+            // A large site has this hundreds of thousands of times.
+            (None, None) => text.push_str("N(0)"),
+            (limit, used) => _ = write!(text, "{}({})", or_none(limit), used.unwrap_or(0)),
+        }
     }
 
     fn each_resource(&self, limit: LimitKind, used: LimitKind) -> String {
-        let pair = |name: &TresName| format!("{name}={}", self.pair(limit, used, &name.to_string()));
-        self.tres.iter().map(pair).collect::<Vec<_>>().join(",")
+        let mut text = String::new();
+        for name in self.tres {
+            text.extend([if text.is_empty() { "" } else { "," }, name, "="]);
+            self.add_pair(&mut text, limit, used, name);
+        }
+        text
     }
 
     /// Without its use; empty: none.
@@ -250,7 +270,7 @@ impl Pairs<'_> {
     }
 
     fn limits_of(&self, kind: LimitKind) -> String {
-        let limit = |name: &TresName| Some(format!("{name}={}", find(self.limits, kind, &name.to_string())?));
+        let limit = |name: &String| find(self.limits, kind, name).map(|limit| format!("{name}={limit}"));
         self.tres.iter().filter_map(limit).collect::<Vec<_>>().join(",")
     }
 }

@@ -69,7 +69,7 @@ impl Query {
         let page = LimitsPage {
             list: &list,
             shares: &shares,
-            tres: &reach.tracked_tres,
+            tres: &Vec::from_iter(reach.tracked_tres.iter().map(ToString::to_string)),
             uid_of: &|name| uids.get(name).copied(),
             shows_user: &|name| has(&self.users, name),
             shows_association: &is_shown,

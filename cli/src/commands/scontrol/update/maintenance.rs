@@ -37,7 +37,7 @@ async fn jobs_reaching_into(reach: &Reach, name: &str) -> Result<Vec<Holder>, Re
     let nodes = reach.client.nodes().await?.nodes.into_iter().filter_map(|node| node.row);
     let by_index: BTreeMap<u32, String> =
         nodes.filter(|node| maintenance.nodes.contains(&node.name)).map(|node| (node.node, node.name)).collect();
-    let list = reach.client.jobs(ListJobs { only_unfinished: true, ..ListJobs::default() }).await?;
+    let list = reach.client.jobs(ListJobs { only_placed: true, only_unfinished: true, ..ListJobs::default() }).await?;
     let all = Job::all(list.jobs, list.now_ms, &reach.cluster).into_iter();
     let mut jobs = holders(all.filter(|job| maintenance.is_met_by(job)), &by_index);
     jobs.reverse();
