@@ -60,7 +60,8 @@ impl LeaderSession {
         let routing = Routing::new(settings.clone(), platform.clone());
         loop {
             let in_force = settings.controllers_in_force();
-            let Try { route, patience, is_named_leader } = search.next_try(&in_force, &routing);
+            let Try { route, patience, is_named_leader } =
+                search.next_try(&in_force, &routing.finder(), routing.asked_wait());
             let address = route.address.clone();
             let mut end = self.run(route, &routing, patience, &mut summons, &mut next_session).await;
             if is_named_leader && matches!(end, SessionEnd::Unreachable(_)) {

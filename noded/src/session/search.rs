@@ -2,12 +2,11 @@
 
 use std::time::Duration;
 
-use muster_channel::{Random, Route};
+use muster_channel::{Random, Route, RouteFinder};
 use tracing::{debug, info, warn};
 
 use super::controller_list::ControllerList;
 use super::opening::{HELLO_MAX, SessionEnd};
-use super::routing::Routing;
 
 /// How long a controller may take for the handshake and its answer to the Hello. This time doubles after each silence.
 const HELLO: Duration = Duration::from_secs(5);
@@ -61,15 +60,17 @@ impl Search {
         }
     }
 
-    /// All nodes may queue at the leader. One that left the queue would waste its handshake, so it waits as long as it was asked to.
-    pub(super) fn next_try(&mut self, in_force: &[String], routing: &Routing) -> Try {
-        let direct = |address: &str, patience, is_named_leader| {
-            let route = routing.finder().direct_with_patience(address, patience);
+    /// All nodes may queue at one controller, also before it is known to lead. A node that left the queue would waste its handshake,
+    /// so it waits as long as it was asked to.
+    pub(super) fn next_try(&mut self, in_force: &[String], finder: &RouteFinder, asked_wait: Duration) -> Try {
+        let patience = self.hello_max + asked_wait;
+        let direct = |address: &str, is_named_leader| {
+            let route = finder.direct_with_patience(address, patience);
             Try { route, patience, is_named_leader }
         };
         match self.target.take() {
-            None => direct(&self.list.nth(in_force, self.turn), self.hello_max, false),
-            Some(Target::Leader(leader)) => direct(&leader, self.hello_max + routing.asked_wait(), true),
+            None => direct(&self.list.nth(in_force, self.turn), false),
+            Some(Target::Leader(leader)) => direct(&leader, true),
             Some(Target::Route(route)) => Try { route, patience: self.hello_max, is_named_leader: false },
         }
     }
@@ -153,5 +154,38 @@ impl Search {
             warn!("Unable to register with controller {address}: {why}");
             self.last_error = why;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use muster_channel::{Names, Platform};
+
+    use super::*;
+
+    /// The first three tries after the session with `leader` has ended, if no controller answers.
+    fn tries_after(leader: &str, asked_wait: Duration) -> [Try; 3] {
+        let controllers = ["c1:1", "c2:1", "c3:1"].map(String::from).to_vec();
+        let finder = RouteFinder::new(Platform::real(), Names::default(), controllers.clone());
+        let mut search = Search::new(controllers.clone(), Random::from_seed(1));
+        search.on_end(SessionEnd::Closed, leader, controllers.clone());
+        std::array::from_fn(|_| {
+            let next = search.next_try(&controllers, &finder, asked_wait);
+            search.on_end(SessionEnd::Unreachable("refused".into()), &next.route.address, controllers.clone());
+            next
+        })
+    }
+
+    #[tokio::test]
+    async fn a_node_tries_the_first_other_controller_and_then_all_in_turn() {
+        let order = |leader| tries_after(leader, Duration::ZERO).map(|next| next.route.address);
+        assert_eq!(order("c3:1"), ["c1:1", "c2:1", "c3:1"]);
+        assert_eq!(order("c1:1"), ["c2:1", "c3:1", "c1:1"]);
+    }
+
+    #[tokio::test]
+    async fn a_node_waits_in_the_queue_of_a_controller_that_it_has_guessed() {
+        let patience = |asked_s| tries_after("c3:1", Duration::from_secs(asked_s))[0].patience.as_secs();
+        assert_eq!([0, 20].map(patience), [5, 25]);
     }
 }
