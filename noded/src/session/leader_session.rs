@@ -61,7 +61,7 @@ impl LeaderSession {
         loop {
             let in_force = settings.controllers_in_force();
             let Try { route, patience, is_named_leader } =
-                search.next_try(&in_force, &routing.finder(), routing.asked_wait());
+                search.next_try(&in_force, &routing.finder(), routing.current_pace());
             let address = route.address.clone();
             let mut end = self.run(route, &routing, patience, &mut summons, &mut next_session).await;
             if is_named_leader && matches!(end, SessionEnd::Unreachable(_)) {

@@ -27,10 +27,10 @@ pub(super) struct Routing {
 
 /// What the controllers have last said about time.
 #[derive(Clone, Copy)]
-struct Pace {
+pub(super) struct Pace {
     /// How long the leader may need when all nodes come at once.
-    asked_wait: Duration,
-    heartbeat: Duration,
+    pub(super) asked_wait: Duration,
+    pub(super) heartbeat: Duration,
 }
 
 impl Pace {
@@ -52,8 +52,8 @@ impl Routing {
         self.pace().asked_wait = wait;
     }
 
-    pub(super) fn asked_wait(&self) -> Duration {
-        self.pace().asked_wait
+    pub(super) fn current_pace(&self) -> Pace {
+        *self.pace()
     }
 
     pub(super) fn on_heartbeat_answered(&self) {

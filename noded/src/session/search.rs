@@ -7,6 +7,7 @@ use tracing::{debug, info, warn};
 
 use super::controller_list::ControllerList;
 use super::opening::{HELLO_MAX, SessionEnd};
+use super::routing::Pace;
 
 /// How long a controller may take for the handshake and its answer to the Hello. This time doubles after each silence.
 const HELLO: Duration = Duration::from_secs(5);
@@ -60,17 +61,17 @@ impl Search {
         }
     }
 
-    /// All nodes may queue at one controller, also before it is known to lead. A node that left the queue would waste its handshake,
-    /// so it waits as long as it was asked to.
-    pub(super) fn next_try(&mut self, in_force: &[String], finder: &RouteFinder, asked_wait: Duration) -> Try {
-        let patience = self.hello_max + asked_wait;
-        let direct = |address: &str, is_named_leader| {
+    /// All nodes may queue at the leader. One that left the queue would waste its handshake, so it waits as long as it was asked to.
+    /// A controller that is not known to lead may be frozen instead, and is left after two heartbeats (P13).
+    pub(super) fn next_try(&mut self, in_force: &[String], finder: &RouteFinder, pace: Pace) -> Try {
+        let direct = |address: &str, patience, is_named_leader| {
             let route = finder.direct_with_patience(address, patience);
             Try { route, patience, is_named_leader }
         };
+        let for_a_guess = self.hello_max.max(pace.asked_wait.min(pace.heartbeat * 2));
         match self.target.take() {
-            None => direct(&self.list.nth(in_force, self.turn), false),
-            Some(Target::Leader(leader)) => direct(&leader, true),
+            None => direct(&self.list.nth(in_force, self.turn), for_a_guess, false),
+            Some(Target::Leader(leader)) => direct(&leader, self.hello_max + pace.asked_wait, true),
             Some(Target::Route(route)) => Try { route, patience: self.hello_max, is_named_leader: false },
         }
     }
@@ -170,7 +171,7 @@ mod tests {
         let mut search = Search::new(controllers.clone(), Random::from_seed(1));
         search.on_end(SessionEnd::Closed, leader, controllers.clone());
         std::array::from_fn(|_| {
-            let next = search.next_try(&controllers, &finder, asked_wait);
+            let next = search.next_try(&controllers, &finder, Pace { asked_wait, heartbeat: Duration::from_secs(5) });
             search.on_end(SessionEnd::Unreachable("refused".into()), &next.route.address, controllers.clone());
             next
         })
@@ -184,8 +185,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_node_waits_in_the_queue_of_a_controller_that_it_has_guessed() {
+    async fn a_node_waits_up_to_two_heartbeats_at_a_controller_that_it_has_guessed() {
         let patience = |asked_s| tries_after("c3:1", Duration::from_secs(asked_s))[0].patience.as_secs();
-        assert_eq!([0, 20].map(patience), [5, 25]);
+        assert_eq!([0, 8, 20].map(patience), [5, 8, 10]);
     }
 }
