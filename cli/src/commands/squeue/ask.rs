@@ -88,7 +88,7 @@ async fn steps(
     let list = reach.client.steps(question).await?;
     let is_meant = |step: &Step| ids.iter().any(|id| id.step.is_none_or(|id| id.0 == step.spec.step_id));
     let mut steps: Vec<Step> = list.steps.into_iter().map(|info| Step::new(info, &reach.cluster)).collect();
-    steps.retain(|step| ids.is_empty() || is_meant(step));
+    steps.retain(|step| (ids.is_empty() || is_meant(step)) && query.filter.takes_step(step));
     steps.sort_by_key(Step::order);
     listing.sort(&mut steps);
     Ok(match query.notation {

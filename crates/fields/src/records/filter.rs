@@ -9,6 +9,7 @@ use muster_dialect::state::{JobFlags, JobState, JobStatus, StateFilter};
 
 use super::job::Job;
 use super::job_values::{requested_licenses, requested_qos};
+use super::step::Step;
 
 /// A job is listed if each of these lists is empty or names it.
 #[derive(Debug, Default)]
@@ -40,7 +41,6 @@ impl JobFilter {
 
     pub fn takes(&self, job: &Job) -> bool {
         let license = |word| str::split(word, [':', '*']).next().unwrap_or(word);
-        let on_a_node = || hostlist::parse(&job.info.nodes).unwrap_or_default().iter().any(|n| self.nodes.contains(n));
         in_any_case(&self.accounts, &job.spec.policy.account)
             && one_of(&self.names, [job.spec.name.as_str()])
             && (self.name_part.is_empty() || job.spec.name.to_lowercase().contains(&self.name_part))
@@ -54,7 +54,16 @@ impl JobFilter {
                 .running_s
                 .as_ref()
                 .is_none_or(|range| !job.is_pending() && range.contains(&(job.info.run_ms / 1_000)))
-            && (self.nodes.is_empty() || on_a_node())
+            && self.takes_nodes(&job.info.nodes)
+    }
+
+    /// As in Slurm, only the partitions and the nodes select steps.
+    pub fn takes_step(&self, step: &Step) -> bool {
+        one_of(&self.partitions, [step.info.partition.as_str()]) && self.takes_nodes(&step.info.nodes)
+    }
+
+    fn takes_nodes(&self, list: &str) -> bool {
+        self.nodes.is_empty() || hostlist::parse(list).unwrap_or_default().iter().any(|node| self.nodes.contains(node))
     }
 }
 
