@@ -122,7 +122,7 @@ async fn send(
         update.set(JobField::TimeLimit, |spec| spec.timing.time_limit_s = Some(limit_s));
     }
     if update.fields().any(|field| field == JobField::ArrayThrottle)
-        && first_job(reach, &target).await?.row.array_job_id == 0
+        && !is_array(&target, &first_job(reach, &target).await?)
     {
         control.fail("scontrol: error: Update of ArrayTaskThrottle is only allowed on ArrayJobId");
         return Err(errno::ESLURM_NOT_SUPPORTED.to_string());
@@ -134,6 +134,13 @@ async fn send(
         write_scripts(control, &job)?;
     }
     Ok(())
+}
+
+/// Whether `target` names an array, and not some of its tasks. `first`: its first record.
+fn is_array(target: &JobTarget, first: &Job) -> bool {
+    let array = first.row.array_job_id;
+    let is_whole = if target.sluid == 0 { target.job_id == array } else { first.row.array_task.is_none() };
+    array != 0 && is_whole && target.array_task.is_none() && target.tasks.is_empty()
 }
 
 async fn first_job(reach: &Reach, target: &JobTarget) -> Result<Job, String> {
