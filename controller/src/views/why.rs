@@ -155,20 +155,20 @@ fn of_resources(
 /// What the plan has found in the way, if that is more than busy nodes.
 fn obstacle(job: &Job, why: &Why, mentions: &mut Mentions) -> Option<String> {
     match (why.reason, why.reason_detail.split_once("UnavailableNodes:")) {
-        _ if job.row.claim.is_some() => Some(
-            "Other jobs were preempted for it. It starts when their grace time is over and they have ended.".to_owned(),
-        ),
         (Reason::BadConstraints, _) => Some(
             "It can never start as it is: the nodes of its partition do not fit its request, even when they are idle."
                 .to_owned(),
         ),
-        (Reason::Licenses, _) => Some(format!("The licenses that it needs are in use: {}.", job.request().licenses)),
         (_, Some((_, nodes))) if !nodes.is_empty() => {
             Some(format!("It needs nodes that are out of service: {}. See \"sinfo -R\".", mentions.nodes(nodes)))
         }
         _ if why.reason_detail == NODES_DOWN => {
             Some("It needs nodes that are out of service. See \"sinfo -R\".".to_owned())
         }
+        _ if job.row.claim.is_some() && why.reason != Reason::Constraints => Some(
+            "Other jobs were preempted for it. It starts when their grace time is over and they have ended.".to_owned(),
+        ),
+        (Reason::Licenses, _) => Some(format!("The licenses that it needs are in use: {}.", job.request().licenses)),
         _ => None,
     }
 }
